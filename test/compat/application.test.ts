@@ -1,4 +1,4 @@
-/** The application files and trial IDs of 0.2.0, 0.3.0 and 0.6.0 to 0.9.0 keep working. */
+/** The application files and trial IDs of earlier releases keep working. */
 import { symlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
@@ -17,6 +17,7 @@ const savedRun = (name: string): AppReport =>
 
 test.each([
   ['violated', { trial: 'pause:mail:12eb5a', invariant: 'one-mail', confirmed: true }],
+  ['core-program', { invariant: 'one-mail' }],
   [
     'renewal',
     { trial: 'slow-holder:mail:12eb5a', invariant: 'lock-renewed', cause: { code: 'not-renewed' } },

@@ -1,5 +1,5 @@
-/** The examples in the manual of 0.10.0 are still accepted. Nothing is started. */
-import { readdirSync, writeFileSync } from 'node:fs';
+/** The examples in the manual of 0.11.0 are still accepted. Nothing is started. */
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { afterAll, expect, test } from 'vitest';
@@ -22,8 +22,9 @@ import { Workspace } from './workspace.ts';
 const workspace = new Workspace(['manual']);
 afterAll(() => workspace.close());
 // The examples name these files, but do not show them.
-for (const name of ['setup.sql', 'stock.sql'])
+for (const name of ['setup.sql', 'stock.sql', 'rows.sql'])
   writeFileSync(join(workspace.folder, name), 'SELECT 1');
+mkdirSync(join(workspace.folder, 'server'));
 
 const silent: Io = {
   out: () => Promise.resolve(),
@@ -66,25 +67,47 @@ const scenario = (value: object, file: string) =>
   parseScenario(stringify(value), file, invariantLevels, catalog);
 const statements = mapping(workspace.read('own-statements-24.yaml'));
 const steps = mapping(workspace.read('writing-scenarios-7.yaml'));
+/** The first application file, with the trigger and the invariant to which later examples refer. */
+const application = {
+  ...mapping(workspace.read('app-file-6.yaml')),
+  app: { command: 'true', mode: 'service', env: { PORT: '${port}' }, trigger: 'POST /' },
+  dependencies: { db: { type: 'postgres' }, mail: { type: 'http' } },
+  invariants: [{ 'at-most-once': { name: 'one-render', on: 'mail', request: 'POST /render' } }],
+};
 
-/** By the first of these keys that the file has. The last two show only a part of a scenario. */
-const readers: Readonly<Record<string, (text: string, file: string) => unknown>> = {
-  app: (text, file) => parseAppFile(text, file, { env: {}, systems }),
+type Reader = (text: string, file: string) => unknown;
+
+const readApplication: Reader = (text, file) => parseAppFile(text, file, { env: {}, systems });
+
+/** By the first of these keys that the file has. */
+const wholeFiles: Readonly<Record<string, Reader>> = {
+  app: readApplication,
   resource: (text, file) => parseScenario(text, file, invariantLevels, catalog),
   contexts: parseContexts,
   conventions: (text, file) => parseConventions(text, file, catalogs),
   waivers: (text, file) => parseWaivers(text, file, allChecks, Date.parse('2026-12-01')),
   locks: (text, file) => parseProfile(text, file, suites),
-  work: (text, file) =>
-    scenario(
-      { ...statements, resource: { ...(statements['resource'] as object), ...mapping(text) } },
+};
+
+/** An example without `version` shows some keys of the first whole file of its kind. */
+const readPart: Reader = (text, file) => {
+  const part = mapping(text);
+  if (file.includes('own-statements'))
+    return scenario(
+      { ...statements, resource: { ...(statements['resource'] as object), ...part } },
       file,
-    ),
-  invariants: (text, file) => scenario({ ...steps, controls: [], ...mapping(text) }, file),
+    );
+  if (file.includes('writing-scenarios'))
+    return scenario({ ...steps, controls: [], ...part }, file);
+  const app = { ...application.app, ...(part['app'] as object) };
+  const dependencies = { ...application.dependencies, ...(part['dependencies'] as object) };
+  return readApplication(stringify({ ...application, ...part, app, dependencies }), file);
 };
 
 test.each(readdirSync(workspace.folder).filter((name) => name.endsWith('.yaml')))('%s', (name) => {
   const text = workspace.read(name);
-  const [, read] = Object.entries(readers).find(([key]) => key in mapping(text)) ?? [];
+  const keys = mapping(text);
+  const [, readWhole] = Object.entries(wholeFiles).find(([key]) => key in keys) ?? [];
+  const read = 'version' in keys ? readWhole : readPart;
   expect(read?.(text, join(workspace.folder, name))).toBeDefined();
 });

@@ -10,10 +10,10 @@ import { Workspace } from './workspace.ts';
 const workspace = new Workspace(['generated', 'application', 'core', 'statements']);
 afterAll(() => workspace.close());
 
-/** Leaves out `timeline`, which repeated `steps`. */
+/** Leaves out `timeline`, which repeated `steps`, and `scriptOnly`, which has its own test. */
 const readJson = (file: string): unknown =>
   JSON.parse(workspace.read(file), (key, value: unknown) =>
-    key === 'timeline' ? undefined : value,
+    ['timeline', 'scriptOnly'].includes(key) ? undefined : value,
   );
 const reports = readdirSync(workspace.folder, { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('/run.json'))
@@ -72,6 +72,11 @@ test('the twin fields of 0.10.0 leave one field each', async () => {
   );
 });
 
+test('the situations of which 0.11.0 ran only the script are limited', async () => {
+  const { progress } = await workspace.json<AppReport>('report runs/core-program');
+  expect(progress.limitedFaults).toEqual(['pause', 'lose-replica', 'lose-primary']);
+});
+
 test('a core run of 0.10.0 shows that its servers have a leader', async () => {
   const { cells } = await workspace.json<RunReport>('report runs/etcd');
   expect(cells.map(({ hasLeader }) => hasLeader)).toEqual([true, true, true]);
@@ -91,6 +96,8 @@ test.each([
   'runs/built-in/plan.json',
   'runs/core/plan.json',
   'runs/etcd/plan.json',
+  'runs/four-scenarios/plan.json',
+  'runs/wallet/plan.json',
   'shard-plan.json',
 ])('%s keeps its hash', async (file) => {
   const { hash, seed } = readJson(file) as { hash: string; seed: string };

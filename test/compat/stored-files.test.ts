@@ -106,6 +106,23 @@ test.each<readonly [string, number, object]>([
       ],
     },
   ],
+  [
+    'log --audit-log undo-release-log.jsonl',
+    0,
+    {
+      releases: [
+        {
+          ...released,
+          user: 'root',
+          place: '2027-01-10#2',
+          lock: 'lock:nightly',
+          owners: ['9f31c0aa55e2417d'],
+          expect: 'r1.c6cd3ee9',
+        },
+      ],
+    },
+  ],
+  ['log --verify --audit-log undo-release-log.jsonl', 0, { verdict: 'whole', lines: 2 }],
   ['log --verify --audit-log release-log.jsonl', 0, { verdict: 'whole', lines: 2 }],
   ['log --verify --audit-log job-release-log.jsonl', 0, { verdict: 'whole', lines: 2 }],
   [
@@ -145,6 +162,22 @@ test.each<readonly [string, number, object]>([
       recording: { recorders: 2, damagedLines: 0 },
     },
   ],
+  [
+    'history lock:nightly --recording summarized.jsonl',
+    0,
+    {
+      total: 2,
+      records: including(
+        { owner: known('7a02be10c4d14f6b') },
+        { owner: known('9f31c0aa55e2417d') },
+      ),
+      recording: {
+        from: '2027-01-10T09:41:01.088Z',
+        to: '2027-01-10T09:41:13.055Z',
+        damagedLines: 0,
+      },
+    },
+  ],
   ['check runs/built-in', 0, { histories: [{ events: 45, verdict: 'held' }] }],
   [
     'check history.jsonl',
@@ -168,6 +201,12 @@ test.each<readonly [string, number, object]>([
     },
   ],
   ['checklist initial-checklist.yaml', 3, { service: 'orders', verdict: 'unanswered' }],
+  ['checklist mailer-checklist.yaml', 3, { service: 'mailer', verdict: 'unanswered' }],
+  [
+    'checklist checklist.yaml --audit plain-audit.json',
+    1,
+    { servers: ["the lab's redis (Redis 7.0.15)"] },
+  ],
   ['checklist checklist.yaml --audit audit-without-locks.json', 1, { isAuditWithoutLocks: true }],
 ])('%s', async (command, code, expected) => {
   expect(await workspace.json(command, code)).toMatchObject(expected);
