@@ -337,17 +337,19 @@ export async function untilAcknowledged(
 ): Promise<void> {
   if (count === 0) return;
   const { offset: written = 0n } = await factsOf(connection);
-  const isAcknowledged = async (): Promise<boolean> => {
+  const areOnlineAt = async (minOffset: bigint): Promise<boolean> => {
     const { links = [] } = await factsOf(connection);
-    return links.filter(({ isOnline, offset }) => isOnline && offset >= written).length >= count;
+    return links.filter(({ isOnline, offset }) => isOnline && offset >= minOffset).length >= count;
   };
   // After a diskless synchronization, a replica is online for up to a second before it gets new writes.
   const isConfirmed = async (): Promise<boolean> => {
     const reply = await confirmProbe(connection, count);
     return reply.outcome !== 'ok' || Number(reply.value) >= count;
   };
+  // A probe that is written before a replica is online may reach it in the snapshot, and proves no stream.
   // WAIT asks for the acknowledgment, which a replica otherwise sends only once a second.
-  const isReady = async (): Promise<boolean> => (await isConfirmed()) && isAcknowledged();
+  const isReady = async (): Promise<boolean> =>
+    (await areOnlineAt(0n)) && (await isConfirmed()) && areOnlineAt(written);
   await untilTrue(isReady, acknowledgedWithinMs, signal, pollIntervalMs);
 }
 
