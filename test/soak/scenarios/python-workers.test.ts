@@ -58,7 +58,7 @@ describe("redis-py's lock without a fence", () => {
       const where = how === 'over TLS' ? ['--target', server.target] : inLab('redis');
       const ran = await run('redis-py-paused-holder', 'redis_py_worker.py', python, where);
       expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-      expect(ran.stdout).toMatch(/A continues +accepted/);
+      expect(ran.stdout).toMatch(/resumed\n.*\n +! +\d+ +write price \(accepted\)/);
       expect(ran.stdout).toMatch(/mutual-exclusion:effect +violated, as expected/);
       expect(ran.stdout).toMatch(/no-foreign-release +held/);
       expect(ran.stdout).toMatch(/control release-without-owner-check +failed as expected/);
@@ -73,15 +73,16 @@ test('paused-holder-resumes rejects a worker without fencing tokens', async () =
   expect(ran.code).toBe(2);
 });
 
+// In the private network, the address of the server leads to the worker's proxy.
 describe('the kazoo worker under a delay', () => {
   const server = useLab({ system: 'zookeeper' });
 
   test.each([
-    ['its proxy', 'passed'],
-    ['the server', 'inconclusive'],
-  ])('connected to %s: %s', async (peer, outcome) => {
+    { outcome: 'passed', options: [] },
+    { outcome: 'inconclusive', options: ['--no-isolation'] },
+  ])('with the address of the server and $options: $outcome', async ({ outcome, options }) => {
     const python = pythonWith({ module: 'kazoo', debian: 'python3-kazoo', pypi: 'kazoo' });
-    const edit = peer === 'the server' ? `1s|zk://[^"]*|${server.target}|` : '';
+    const edit = `1s|zk://[^"]*|${server.target}|`;
     const command = [
       'sh',
       '-c',
@@ -100,9 +101,10 @@ describe('the kazoo worker under a delay', () => {
       server.target,
       '-o',
       'json',
+      ...options,
     ]).ended;
     const cell = cellOf(ran);
     expect(cell.outcome, cell.problems.join('\n')).toBe(outcome);
-    expect(cell.reasons?.includes('proxy-bypassed')).toBe(peer === 'the server');
+    expect(cell.reasons?.includes('proxy-bypassed')).toBe(outcome === 'inconclusive');
   });
 });

@@ -56,7 +56,7 @@ test('downloaded shards are merged, with each scenario once and all timelines', 
   expect(stdout.match(/<svg[^>]*aria-label/g)).toHaveLength(4);
 });
 
-test.each(['text', 'json', 'junit', 'md', 'html'])(
+test.each(['table', 'json', 'junit', 'md', 'html'])(
   'a missing shard is inconclusive as %s',
   async (format) => {
     const { code, stdout } = await fencepost(`report jobs/1 jobs/2 -o ${format}`);
