@@ -149,6 +149,12 @@ export async function rulingContext(
   return [...byName.values()].find((one) => one.production && sharesEndpoint(one.target, target));
 }
 
+/** Whether an option, the environment or the current context names a target. */
+export async function hasTarget(options: ChoiceOptions, io: Io): Promise<boolean> {
+  const given = options.target ?? options.context ?? urlsOfEnvironment(io);
+  return given !== undefined || (await contextsOf(options, io)).current !== undefined;
+}
+
 /** Returns the URLs in FENCEPOST_TARGET, or undefined if it is empty. */
 export function urlsOfEnvironment(io: Io): readonly string[] | undefined {
   const text = io.env['FENCEPOST_TARGET']?.trim() ?? '';

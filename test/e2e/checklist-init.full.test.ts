@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -71,6 +71,16 @@ describe('fencepost checklist init', () => {
     const given = ['--service', 'orders', '--target', redis.target];
     const { stderr } = await fencepost(['checklist', 'init', file, ...given]);
     expect(stderr).toContain(`fencepost checklist ${file} --collect --target ${redis.target}`);
+  });
+
+  test('prints a next command for the lab, unless a context is current', async () => {
+    const [file, config] = [join(folder, 'lab.yaml'), join(folder, 'contexts.yaml')];
+    const init = ['checklist', 'init', file, '--service', 'orders', '--config', config, '--force'];
+    const contexts = `version: 1\ncontexts: { staging: { target: '${redis.target}' } }\n`;
+    await writeFile(config, contexts);
+    expect((await fencepost(init)).stderr).toContain('--collect --lab');
+    await writeFile(config, `${contexts}current: staging\n`);
+    expect((await fencepost(init)).stderr).toContain('--collect --config');
   });
 
   test('without a terminal names the flag that is missing, and writes nothing', async () => {

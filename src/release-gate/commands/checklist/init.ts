@@ -11,6 +11,7 @@ import {
 } from '../../../base/domain/errors.ts';
 import { unknownWord } from '../../../base/platform/files/shapes.ts';
 import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts';
+import { hasTarget } from '../../../cli/chosen-targets.ts';
 import type { Io } from '../../../cli/io.ts';
 import { targetFlag, withTarget, type TargetOptions } from '../../../cli/target-options.ts';
 import { auditSuite } from '../../../systems/registry.ts';
@@ -52,16 +53,18 @@ export async function checklistInit(
     schemaComment(file, 'schemas/checklist.schema.json') +
     draftChecklist({ service, system, target });
   const text = texts.size === 0 ? draft : withAnswers(draft, texts, await signerOf(options, io));
+  const next = await collectCommand(file, options, io);
   await write(file, text, options.force === true);
-  io.err(`wrote ${printable(file)}; next: ${printable(collectCommand(file, options))}\n`);
+  io.err(`wrote ${printable(file)}; next: ${printable(next)}\n`);
   return exitCodes.ok;
 }
 
-function collectCommand(file: string, options: TargetOptions): string {
+async function collectCommand(file: string, options: TargetOptions, io: Io): Promise<string> {
   return [
     'fencepost checklist',
     ...(file === defaultChecklistFile ? [] : [shellQuote(file)]),
     '--collect',
+    ...((await hasTarget(options, io)) ? [] : ['--lab']),
     ...targetFlag(options),
   ].join(' ');
 }
