@@ -13,8 +13,8 @@ async function startCluster(kind: NsKind) {
   const cluster = await nsClusterForTest(kind);
   cluster.edit('config.yaml', (text) =>
     text
-      .replaceAll('nscluster kill', 'nscluster freeze')
-      .replaceAll('nscluster start', 'nscluster thaw'),
+      .replaceAll('nscluster kill', 'nscluster unplug')
+      .replaceAll('nscluster start', 'nscluster plug'),
   );
   return cluster;
 }
