@@ -78,6 +78,7 @@ describe('an instance that wrote ignored data', () => {
 
   it.each([
     ['runs again if it failed', ['account.fence'], balance, 1, stamp, 'yes'],
+    ['runs again if a whole table is ignored', ['attempts'], balance, 1, ['attempts.at'], 'yes'],
     ['does not if it reported success', ['account.fence'], balance, 0, stamp, 'no'],
     ['does not if it wrote other data too', ['account.fence'], balance, 1, both, 'no'],
     ['does not if all its work is ignored', ['account'], script, 1, both, 'no'],
