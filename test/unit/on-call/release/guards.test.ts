@@ -215,6 +215,20 @@ describe('guards', () => {
     expect(judged(change, name)).toEqual({ level, state });
   });
 
+  test('a release that can only end a session has its guard without --end-session', () => {
+    expect(judged({ preview: { endsSession: true } }, 'session-may-hold-newer-grant')).toEqual({
+      level: 'soft',
+      state: 'refused',
+    });
+  });
+
+  test('only --end-session needs the permission to end a session', () => {
+    const probe = { capabilities: { ...guardInput().probe.capabilities, endSession: no } };
+    const stateWith = (endSession: boolean) =>
+      judged({ probe, request: { endSession } }, 'account-may-release').state;
+    expect([stateWith(false), stateWith(true)]).toEqual(['ok', 'refused']);
+  });
+
   // reference-tables.test.ts compares that table with the code.
   test('every guard that can block has a case in which it does', () => {
     const blocking = rowsOf('docs/reference/releasing.md', 'Guards')
