@@ -1,9 +1,9 @@
 /** The driver's rules, on sockets that a fake source silences. The soak group `live-safety` uses real servers. */
 import { createServer } from 'node:net';
 import fc from 'fast-check';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { redactCommand } from '../../../../src/chaos/drivers/server-command.ts';
-import { isRestorationOwed } from '../../../../src/base/platform/owed-restoration.ts';
+import * as owedRestoration from '../../../../src/base/platform/owed-restoration.ts';
 import { ServerDriver } from '../../../../src/chaos/drivers/server-driver.ts';
 import type { ServerSource } from '../../../../src/chaos/drivers/server-source.ts';
 import type { Undo } from '../../../../src/chaos/recovery/undo-journal.ts';
@@ -145,15 +145,23 @@ test.each([
 });
 
 test('the report names no server as back before the cluster has been read again', async () => {
+  // Other files of this worker simulate killed runs, whose restorations stay owed.
+  const onRestored = vi.fn();
+  const owe = vi.spyOn(owedRestoration, 'oweRestoration').mockReturnValue(onRestored);
+  onTestFinished(() => {
+    owe.mockRestore();
+  });
   const { driver, ctrlC } = openDriver(() => Promise.resolve(undefined));
   await driver.admit(ctrlC.signal);
   await driver.prepareFault(ctrlC.signal);
   await driver.kill('a');
   expect(driver.report()).toMatchObject({ healthy: 2, problems: { length: 2 } });
-  expect([driver.hasGivenUp, isRestorationOwed()]).toEqual([false, true]);
+  expect(driver.hasGivenUp).toBe(false);
+  expect(owe).toHaveBeenCalledOnce();
+  expect(onRestored).not.toHaveBeenCalled();
   await driver.restore();
   expect(driver.report()).toMatchObject({ healthy: 3, problems: [] });
-  expect(isRestorationOwed()).toBe(false);
+  expect(onRestored).toHaveBeenCalledOnce();
 });
 
 test('an unexpected error at one server does not keep another down', async () => {
