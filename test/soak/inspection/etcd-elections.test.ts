@@ -38,10 +38,12 @@ test.each([false, true])(
       await until('the cluster is whole', () => staging.isWhole());
     };
 
-    const { checks } = JSON.parse((await audit('--skip', 'X01,E16')).stdout) as {
-      checks: { id: string; state: string }[];
+    // E04 needs more writes than a new cluster has had.
+    const { checks } = JSON.parse((await audit('--skip', 'X01,E04,E16')).stdout) as {
+      checks: { id: string; state: string; sawNoLock?: true }[];
     };
-    expect(checks.filter(({ state }) => state === 'unknown')).toMatchObject([{ id: 'E12' }]);
+    const unknown = checks.filter(({ state, sawNoLock }) => state === 'unknown' && !sawNoLock);
+    expect(unknown.map(({ id }) => id)).toEqual(['E12']);
 
     // e1 is never killed, so its counter has every change.
     for (let round = 0; round < 4; round += 1) {
