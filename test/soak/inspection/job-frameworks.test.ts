@@ -143,7 +143,7 @@ test.each(
     const { job, expectGrant } = (await json('show', name)) as { job: object; expectGrant: string };
     expect(job).toMatchObject({ state: 'unknown' });
     const listing = await json('ls', '--stuck');
-    expect(listing).toHaveProperty('summary.stuck.confirmed', 0);
+    expect(listing).toHaveProperty('summary.stuck.proven', 0);
     expect(listing).toHaveProperty('summary.stuck.ranking.0.name', name);
     const consent = ['--expect', expectGrant, '--confirm', name, '--reason', 'drill', '--execute'];
     expect(await json('release', name, ...consent)).toMatchObject({
