@@ -1,4 +1,6 @@
 /** A sample, and the release after it, with the real clients of libraries whose waiters poll. */
+import { on } from 'node:events';
+import { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import { retryingClients } from '../../../src/locks/model/requests.ts';
 import { startJvmForTest } from '../../contract/locks/real-clients/jvm.ts';
@@ -6,7 +8,7 @@ import { useCommands } from '../../contract/locks/real-clients/commands.ts';
 import { drivers } from '../../contract/locks/release-contract/drivers.ts';
 import { subjects } from '../../contract/locks/release-contract/subjects.ts';
 import { operatorOf } from '../../contract/systems/sql/command-line.ts';
-import { redisDo } from '../../helpers/redis.ts';
+import { redisDo, redisPort } from '../../helpers/redis.ts';
 import { useLab } from '../../helpers/servers.ts';
 
 const lab = useLab({ system: 'redis' });
@@ -33,6 +35,16 @@ const polling = [
   'spring spin',
 ].flatMap((id) => subjects.redis.find(({ driver, kind }) => `${driver} ${kind}` === id) ?? []);
 
+/** A client may need seconds before its first attempt. Returns once the server has received one. */
+async function startWaiting(word: string, acquire: () => Promise<unknown>) {
+  const monitor = await new Redis(redisPort(lab), { lazyConnect: true }).monitor();
+  const requests = on(monitor, 'monitor') as AsyncIterable<[string, string[]]>;
+  const acquired = acquire();
+  for await (const [, words] of requests) if (words.join().includes(word)) break;
+  monitor.disconnect();
+  return { acquired };
+}
+
 test.each(polling)('$driver $kind', async ({ driver, kind, key = '*', name = '*', flags = [] }) => {
   await redisDo(lab, ['FLUSHALL']);
   const command = await drivers[driver](lab.lab);
@@ -40,7 +52,9 @@ test.each(polling)('$driver $kind', async ({ driver, kind, key = '*', name = '*'
   for (const word of ['joblocka', 'joblockb', 'joblockc'])
     await holder.acquire(kind, key.replaceAll('*', word), leaseMs);
   holder.signal('SIGSTOP');
-  const acquired = waiter.acquire(kind, key.replaceAll('*', 'joblockb'), leaseMs);
+  const { acquired } = await startWaiting('joblockb', () =>
+    waiter.acquire(kind, key.replaceAll('*', 'joblockb'), leaseMs),
+  );
   const stuck = name.replaceAll('*', 'joblockb');
 
   const { summary } = await operatorOf(lab.target).ls('--sample=2s', '--observe=off');
