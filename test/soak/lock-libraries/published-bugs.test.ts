@@ -8,6 +8,7 @@ import { expect, it } from 'vitest';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 import { bugsFolder, publishedBugs } from '../../programs/libraries/published-bugs.ts';
+import { fewPairs } from '../size.ts';
 
 const copy = fileURLToPath(new URL('../../../build/published-bugs', import.meta.url));
 const timeoutMs = 1_500_000;
@@ -29,6 +30,7 @@ it.each(publishedBugs.map((row) => [row.name, row] as const))(
     const { answers, findings, out, stdout } = await expectExit(
       exitCode,
       join(copy, folder, file),
+      ...fewPairs,
       ...args,
     );
     expect(answers?.client, stdout).toMatchObject(
