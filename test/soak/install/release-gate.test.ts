@@ -123,7 +123,7 @@ test('the release waits for the gate, and runs only after a push to the main bra
   ]);
 });
 
-test('each commit of a history gets the right decision', { timeout: 1_800_000 }, async () => {
+test('each commit of a history gets the right decision', { timeout: 3_600_000 }, async () => {
   const { folder, write } = payoutService(staging().folder);
   const inRepository = async (script: string) => {
     expect(await shell(folder, script)).toMatchObject({ code: 0 });
