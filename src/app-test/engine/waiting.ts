@@ -7,6 +7,7 @@ import { reachedLockServer } from '../lock/grant.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
+import { isTransactionControl } from '../traffic/transactions.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { blockerValidMs, drainMs, lockWaitMs, slowRequestMs } from '../testbed/timing.ts';
@@ -111,7 +112,7 @@ export async function blockedStatement(
   return undefined;
 }
 
-/** The failed acquires since it last did anything else, newest first. */
+/** The failed acquires since it last did anything else, newest first. Each may have a transaction around it. */
 function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exchange[] {
   const { acquires, releases } = profileFor(trial.baseline.profile, name);
   const attempts: Exchange[] = [];
@@ -121,7 +122,7 @@ function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exch
     // Some libraries send a release after every failed attempt, and a worker goes on polling.
     if (releases.includes(one.signature) || trial.baseline.background.has(one.signature)) continue;
     if (isAttempt) attempts.push(one);
-    else if (mayEndRefusedTick(one, trial.baseline.profile)) continue;
+    else if (isTransactionControl(one) || mayEndRefusedTick(one, trial.baseline.profile)) continue;
     else if (!reachedLockServer(one) || isData(one, trial.baseline)) break;
     if (attempts.length > attemptsOfWaiter) break;
   }
