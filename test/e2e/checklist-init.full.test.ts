@@ -81,6 +81,9 @@ describe('fencepost checklist init', () => {
     expect((await fencepost(init)).stderr).toContain('--collect --lab');
     await writeFile(config, `${contexts}current: staging\n`);
     expect((await fencepost(init)).stderr).toContain('--collect --config');
+    await writeFile(config, 'contexts: [');
+    const { code, stderr } = await fencepost(init);
+    expect([code, stderr.includes('--lab')]).toEqual([0, false]);
   });
 
   test('without a terminal names the flag that is missing, and writes nothing', async () => {

@@ -4,6 +4,7 @@ import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import { draftChecklist, withAnswers } from '../../checklist/draft.ts';
 import {
   exitCodes,
+  ignoreExpected,
   systemCode,
   systemReason,
   UsageError,
@@ -60,11 +61,13 @@ export async function checklistInit(
 }
 
 async function collectCommand(file: string, options: TargetOptions, io: Io): Promise<string> {
+  // An invalid config file may name a target. The next command reports its error.
+  const needsLab = (await hasTarget(options, io).catch(ignoreExpected)) === false;
   return [
     'fencepost checklist',
     ...(file === defaultChecklistFile ? [] : [shellQuote(file)]),
     '--collect',
-    ...((await hasTarget(options, io)) ? [] : ['--lab']),
+    ...(needsLab ? ['--lab'] : []),
     ...targetFlag(options),
   ].join(' ');
 }
