@@ -44,13 +44,13 @@ import { allEnded } from '../../base/domain/deferred.ts';
 import { noLockControl } from '../../chaos/model/sql-work.ts';
 import { withoutLockService } from '../work/control.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
+import { executionsAtOnce } from '../plan/parallelism.ts';
 import { needsNoWorkers } from '../plan/situation-groups.ts';
 import { emptyExecution } from './without-workers.ts';
 import { retrySlowSetUp } from './slow-lab.ts';
 import { SlowLab } from '../../chaos/lab/server-process.ts';
 import { cellHead } from './cell-head.ts';
 
-export const executionsAtOnce = 3;
 /** The time for clients of a live service to recover between faults. */
 const restMs = 5000;
 
@@ -71,7 +71,7 @@ export class CellRunner {
   /** Faults affect shared live servers, so executions run one at a time, `restMs` apart. */
   readonly #shared: boolean;
   readonly #executions: LimitFunction;
-  readonly #batchExecutions = pLimit(executionsAtOnce);
+  readonly #batchExecutions: LimitFunction;
   readonly #userState = pLimit(1);
   #restUntilMs = 0;
   readonly #setUps = new SetUpQueue();
@@ -85,7 +85,9 @@ export class CellRunner {
     this.#context = context;
     this.#journal = journal;
     this.#shared = request.live !== undefined && takesTurns(request);
-    this.#executions = pLimit(takesTurns(request) ? 1 : executionsAtOnce);
+    const atOnce = executionsAtOnce(request.scenarios);
+    this.#executions = pLimit(takesTurns(request) ? 1 : atOnce);
+    this.#batchExecutions = pLimit(atOnce);
     this.#end = end;
   }
 

@@ -12,13 +12,14 @@ import { FencepostError } from '../../base/domain/errors.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import type { CellReport, ExecutionReport } from '../../chaos/model/run-report.ts';
 import type { Cell } from '../plan/cells.ts';
+import { executionsAtOnce, longLeaseMs, mostlyWait } from '../plan/parallelism.ts';
 import { needsNoWorkers, situationGroups, type SituationGroup } from '../plan/situation-groups.ts';
 import { serverFaultsOf } from '../plan/require-faults.ts';
 import type { PlayOrder } from '../work/replayer.ts';
 import { growingTokens, type StatementOrder, type Tokens } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
 import { shortestPauseMs } from '../work/takeover-time.ts';
-import { executionsAtOnce, type CellRunner } from './cell-runner.ts';
+import type { CellRunner } from './cell-runner.ts';
 import {
   confirmationCell,
   injectionCell,
@@ -29,11 +30,10 @@ import {
 } from './group-plan.ts';
 import { groupReports, sharedReports, type GroupReplay } from './group-reports.ts';
 import { whyNot } from './problems.ts';
-import { openingStages } from './scheduling.ts';
+import { openingStages, takesTurns } from './scheduling.ts';
 import { saveReplay } from './without-workers.ts';
 import { workOf, type RunContext, type RunRequest } from './run-request.ts';
 
-const longLeaseMs = 10_000;
 const fewOrders = 100;
 
 interface CellsRun {
@@ -49,7 +49,7 @@ export async function runCells(
   run: CellsRun,
 ): Promise<readonly CellReport[]> {
   const { runner, request } = run;
-  const limit = pLimit(executionsAtOnce);
+  const limit = pLimit(executionsAtOnce(request.scenarios));
   const groups = situationGroups(cells, request.catalog);
   const single = cells.filter(({ scenario }) => scenario.generated?.group === undefined);
   const controlsOf = (some: readonly Cell[]): Promise<unknown> =>
@@ -75,10 +75,16 @@ export async function runCells(
   const runSingle = (cell: Cell): Promise<unknown> =>
     limit(async () => reports.set(cell, await runner.run(cell)));
   for (const stage of openingStages(single, request)) await allEnded(stage.map(runSingle));
-  // Faults on workers run first and concurrently, so that their leases expire before any server goes down.
-  await injectEarly(groups.filter((group) => !onServers.includes(group)));
-  // The others run beside the control, unless a violation may end the run before them.
-  if (request.failFast !== true && request.live === undefined) await injectEarly(onServers);
+  const onWorkers = groups.filter((group) => !onServers.includes(group));
+  // Faults on servers run beside the control, unless a violation may end the run before them.
+  const earlyOnServers = request.failFast !== true && request.live === undefined ? onServers : [];
+  if (mostlyWait(request.scenarios) && !takesTurns(request)) {
+    await injectEarly([...onWorkers, ...earlyOnServers]);
+  } else {
+    // The leases of the faults on workers expire before any server goes down.
+    await injectEarly(onWorkers);
+    await injectEarly(earlyOnServers);
+  }
   const tokensSeen = new Map<string, Tokens>();
   await allEnded([
     controls,

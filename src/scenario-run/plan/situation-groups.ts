@@ -8,6 +8,7 @@ import { growingTokens, isExhaustive, holderPairs, timeless } from '../work/orde
 import { defaultMaxPauseMs } from '../work/takeover-time.ts';
 import { allLineups, unsortedOrdersOf } from '../work/third-holder.ts';
 import type { Cell } from './cells.ts';
+import { executionsAtOnce } from './parallelism.ts';
 import { situationsOf, type Situation } from './situation-steps.ts';
 import { faultsOf, serversNeeded } from './require-faults.ts';
 
@@ -98,10 +99,10 @@ export function estimateRun(
     steps.some(({ kind }) => kind === 'wait') ? lock.leaseMs : 0;
   const replays = groups.flatMap((group) => replayOf(group, works) ?? []);
   const kills = sum([...leads, ...single].map(killsOf));
+  const leasesAtOnce = executionsAtOnce(cells.map(({ scenario }) => scenario));
   const durationMs = sum([
     costsMs.start,
-    // Three leases run out at once.
-    Math.max(sum(leads.map(waitMs)) / 3, ...leads.map(waitMs)),
+    Math.max(sum(leads.map(waitMs)) / leasesAtOnce, ...leads.map(waitMs)),
     ...single.map(waitMs),
     ...[...leads, ...single].map(executionMs),
     ...new Map(replays.map(({ sharedAs, tookMs }) => [sharedAs, tookMs])).values(),

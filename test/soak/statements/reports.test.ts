@@ -103,6 +103,21 @@ test('each fault is injected once, and its first violation once more', async () 
   expect(stdout).toMatch(/<\/h1>\s*<div class="timeline">/);
 });
 
+test('the default faults wait for a long lease side by side', async () => {
+  const file = fileOf({ work: works.rowLock, lock: { name: 'wallet/1', lease: '15s' } });
+  const { cells, runId } = await runStatements(file);
+  const spans = ['pause', 'expiry', 'crash', 'lose-replica'].map((fault) => {
+    const { main } = cells.find(({ scenario }) => scenario === `shop.${fault}`) ?? {};
+    const history = join(dirname(file), 'runs', runId, main?.folder ?? '', 'history.jsonl');
+    const [header = ''] = readFileSync(history, 'utf8').split('\n');
+    const { startedAt } = JSON.parse(header) as { startedAt: string };
+    return { startedMs: Date.parse(startedAt), savedMs: statSync(history).mtimeMs };
+  });
+  expect(Math.max(...spans.map(({ startedMs }) => startedMs))).toBeLessThan(
+    Math.min(...spans.map(({ savedMs }) => savedMs)),
+  );
+});
+
 test('a violation that the real fault does not repeat is inconclusive', async () => {
   // Only a whole execution has a lock. The quotes hide that this check looks for it.
   const script = 'test ! -d runs || printenv FENCEPOST_"LOCK"';
