@@ -44,6 +44,18 @@ it('reports instances that have retried each other’s locks for half of app.tim
   expect(await run(setup)).toEqual({ atMs: 6118, details });
 });
 
+it('reports instances that retry in transactions', async () => {
+  const setup = oppositeOrders(async (program, record) => {
+    while (!(await program.tryLockInTransaction(record))) await sleep(50);
+  });
+  expect(await run(setup)).toMatchObject({ details });
+});
+
+it('accepts instances that skip a busy lock after an attempt in a transaction', async () => {
+  const setup = oppositeOrders((program, record) => program.tryLockInTransaction(record));
+  expect(await run(setup)).toMatchObject({ details: [], ended: undefined });
+});
+
 it('only records a mutual wait that the instances give up', async () => {
   const setup = oppositeOrders(async (program, record) => {
     while (performance.now() < 3000) await program.tryLock(60_000, record).then(() => sleep(50));

@@ -111,6 +111,15 @@ export class FakeProgram {
     return (await this.send(acquire, { records: [record], execute })) === 'ok';
   }
 
+  /** As a client of a lease in SQL does, which has a transaction around each attempt. */
+  async tryLockInTransaction(record = 'lock'): Promise<boolean> {
+    const facts = { changesSchema: false, verbs: [], calls: [], sessionLock: undefined };
+    await this.send('BEGIN', { sql: { ...facts, control: 'begin' } });
+    const isGranted = await this.tryLock(60_000, record);
+    await this.send(isGranted ? 'COMMIT' : 'ROLLBACK', { sql: { ...facts, control: 'end' } });
+    return isGranted;
+  }
+
   async lock(retryMs: number, record = 'lock'): Promise<void> {
     while (!(await this.tryLock(60_000, record))) await sleep(retryMs);
   }

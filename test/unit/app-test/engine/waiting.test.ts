@@ -46,6 +46,13 @@ it.each([
   },
 );
 
+it('counts the attempts of a library that has a transaction around each', async () => {
+  const B: ProgramScript = async (program) => {
+    while (!(await program.tryLockInTransaction())) await sleep(100);
+  };
+  await expectObstacle('stuck', { B }, ['lock', 215]);
+});
+
 it('needs only the second attempt of an instance that has subscribed', async () => {
   const B: ProgramScript = async (program) => {
     await program.tryLock();
