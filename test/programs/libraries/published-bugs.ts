@@ -7,10 +7,10 @@ export const publishedBugs = readFileSync(new URL('expected.tsv', bugsFolder), '
   .split('\n')
   .filter((line) => line !== '' && !line.startsWith('#'))
   .map((line) => {
-    const [folder = '', file = '', options, exit, invariant, cause] = line
+    const [folder = '', file = '', options, exit, invariant, cause, bugFault] = line
       .split('\t')
       .map((field) => (field === '-' ? undefined : field));
     const args = options?.split(' ') ?? [];
     const name = `libraries/${folder}/${file.replace('.yaml', '')}/${args[1]?.replace(/:.*/, '') ?? 'default'}`;
-    return { name, folder, file, args, exitCode: Number(exit), invariant, cause };
+    return { name, folder, file, args, exitCode: Number(exit), invariant, cause, bugFault };
   });

@@ -7,7 +7,7 @@ import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { applicationFile, pathOf, races } from '../../programs/anomalies/cases.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { lightJvmOptions, mavenClasspath, mavenTimeoutMs } from '../../helpers/maven.ts';
-import { isFullSoak } from '../size.ts';
+import { sampleOf } from '../size.ts';
 
 async function run(file: string, args: readonly string[], cwd?: string) {
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS };
@@ -36,7 +36,7 @@ const stacks: Readonly<Record<string, () => Promise<string[]>>> = {
 /** Unless the soak is full, the stacks share the anomalies among them. */
 function racesOf(stack: string) {
   const names = Object.keys(stacks);
-  return Object.entries(races).filter((_, at) => isFullSoak || names[at % names.length] === stack);
+  return sampleOf(Object.entries(races), names.length, names.indexOf(stack));
 }
 
 describe.each(Object.entries(stacks))('%s', (stack, install) => {

@@ -7,7 +7,7 @@ import { shellQuote } from '../../../src/base/platform/terminal/escape.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { inShell } from '../../helpers/fencepost.ts';
 import { backgroundSources, buildService } from '../../programs/services/catalog.ts';
-import { fewTrials } from '../size.ts';
+import { fewTrialsOf } from '../size.ts';
 
 const manage = '.venv/bin/python manage.py';
 const services = [
@@ -21,6 +21,7 @@ const services = [
   },
   {
     project: 'keywords',
+    fault: 'overlap',
     options: `--trigger 'POST /api/searches' --body '{"word":"coffee"}' -- java -jar target/keywords.jar`,
   },
   {
@@ -43,24 +44,27 @@ function selectVariant(isFixed: boolean) {
 }
 
 describe('the detected file', { timeout: 45 * 60_000 }, () => {
-  it.each(services)('passes $project, and finds its bug', async ({ project, parent, options }) => {
-    vi.stubEnv('INVOICE_CRON', '* * * * * *');
-    selectVariant(true);
-    const folder = await buildService(project, parent);
-    const file = join(folder, 'unedited.yaml');
-    const detection = await inShell(
-      `cd ${shellQuote(folder)} && fencepost test init --detect --force --file unedited.yaml ${options}`,
-    );
-    expect(detection.code, detection.stdout + detection.stderr).toBe(0);
-    const rule = businessRuleIn(join(folder, 'faulty.yaml'));
-    const document = parseDocument(readFileSync(file, 'utf8'));
-    document.addIn(['invariants'], rule);
-    writeFileSync(file, document.toString());
+  it.each(services)(
+    'passes $project, and finds its bug',
+    async ({ project, parent, options, fault = 'pause' }) => {
+      vi.stubEnv('INVOICE_CRON', '* * * * * *');
+      selectVariant(true);
+      const folder = await buildService(project, parent);
+      const file = join(folder, 'unedited.yaml');
+      const detection = await inShell(
+        `cd ${shellQuote(folder)} && fencepost test init --detect --force --file unedited.yaml ${options}`,
+      );
+      expect(detection.code, detection.stdout + detection.stderr).toBe(0);
+      const rule = businessRuleIn(join(folder, 'faulty.yaml'));
+      const document = parseDocument(readFileSync(file, 'utf8'));
+      document.addIn(['invariants'], rule);
+      writeFileSync(file, document.toString());
 
-    expect((await expectExit(0, file, ...fewTrials)).findings).toEqual([]);
+      expect((await expectExit(0, file, ...fewTrialsOf(fault))).findings).toEqual([]);
 
-    selectVariant(false);
-    const { findings } = await expectExit(1, file, '--fail-fast');
-    expect(findings.map(({ invariant }) => invariant)).toContain(rule?.sql?.name);
-  });
+      selectVariant(false);
+      const { findings } = await expectExit(1, file, '--fail-fast');
+      expect(findings.map(({ invariant }) => invariant)).toContain(rule?.sql?.name);
+    },
+  );
 });

@@ -3,10 +3,13 @@ import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { buildService, expectedResults, withSetting } from '../../programs/services/catalog.ts';
-import { fewTrials } from '../size.ts';
+import { fewTrialsOf } from '../size.ts';
 
 // The suites lower this limit to save time. These verdicts are those of the default.
 vi.stubEnv('FENCEPOST_MAX_RENEWAL_LEASE', undefined);
+
+/** The fault that shows the bug of a service. */
+const faultOf = (project: string) => (project === 'keywords' ? 'overlap' : 'pause');
 
 describe('service', { timeout: 45 * 60_000 }, () => {
   for (const { project, file, options, exitCode, invariant, cause } of expectedResults()) {
@@ -16,7 +19,12 @@ describe('service', { timeout: 45 * 60_000 }, () => {
     it(`${[`${project}/${file}`, ...options].join(' ')} ${result}`, async () => {
       const path = join(await buildService(project), file);
       if (invariant === undefined) {
-        const { findings } = await expectExit(exitCode, path, ...options, ...fewTrials);
+        const { findings } = await expectExit(
+          exitCode,
+          path,
+          ...options,
+          ...fewTrialsOf(faultOf(project)),
+        );
         expect(findings).toEqual([]);
       } else {
         const { findings, stdout } = await expectExit(exitCode, path, ...options, '--fail-fast');

@@ -1,6 +1,6 @@
 /** Faulty scheduled jobs whose work a guess could hide: a metered balance, a rare job and an hourly one. */
 import { describe, expect, it } from 'vitest';
-import { fewTrials } from '../size.ts';
+import { fewTrialsOf } from '../size.ts';
 import { run } from './run.ts';
 
 describe('a scheduled job', { timeout: 30 * 60_000 }, () => {
@@ -18,12 +18,12 @@ describe('a scheduled job', { timeout: 30 * 60_000 }, () => {
     ['slow-job/faulty', 'paid-once'],
     ['hourly/faulty', 'schedule'],
   ])('%s is inconclusive, and the report mentions %s', async (program, word) => {
-    const { problems } = await run(3, program, '--fail-fast');
+    const { problems } = await run(3, program, '--fail-fast', ...fewTrialsOf('pause'));
     expect(JSON.stringify(problems)).toContain(word);
   });
 
   it('hourly/fixed-tick passes', async () => {
-    const { findings } = await run(0, 'hourly/fixed-tick', ...fewTrials);
+    const { findings } = await run(0, 'hourly/fixed-tick', ...fewTrialsOf('pause'));
     expect(findings).toEqual([]);
   });
 });

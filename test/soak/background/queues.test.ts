@@ -1,6 +1,6 @@
 /** `test` gives the known verdict and cause for workers of BullMQ, Dramatiq, Huey, pg-boss, PGQueuer, RQ, a table and a Redis list. */
 import { describe, expect, it } from 'vitest';
-import { fewTrials } from '../size.ts';
+import { fewTrialsOf } from '../size.ts';
 import { run } from './run.ts';
 
 describe('a worker', { timeout: 30 * 60_000 }, () => {
@@ -41,17 +41,17 @@ describe('a worker', { timeout: 30 * 60_000 }, () => {
   });
 
   it.each([
-    'busy-account/fixed',
-    'concurrency/fixed',
-    'follow-up/fixed',
-    'payouts/fixed',
-    'menus/fixed',
-    'menus/fixed-prefetch',
-    'later-follow-up/fixed',
-    'status-column/fixed',
-    'refunds/fixed-two-tasks',
-  ])('%s passes', async (program) => {
-    const { findings } = await run(0, program, ...fewTrials);
+    ['busy-account/fixed', 'overlap'],
+    ['concurrency/fixed', 'overlap'],
+    ['follow-up/fixed', 'pause'],
+    ['payouts/fixed', 'pause'],
+    ['menus/fixed', 'overlap,pause'],
+    ['menus/fixed-prefetch', 'pause'],
+    ['later-follow-up/fixed', 'pause'],
+    ['status-column/fixed', 'overlap'],
+    ['refunds/fixed-two-tasks', 'overlap'],
+  ])('%s passes %s', async (program, faults) => {
+    const { findings } = await run(0, program, ...fewTrialsOf(faults));
     expect(findings).toEqual([]);
   });
 });

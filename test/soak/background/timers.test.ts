@@ -1,6 +1,6 @@
 /** `test` gives the known verdict and cause for scheduled jobs: a batch, counters, two jobs in one service, ShedLock and ElasticJob. */
 import { describe, expect, it } from 'vitest';
-import { fewTrials } from '../size.ts';
+import { fewTrialsOf, isFullSoak } from '../size.ts';
 import { run } from './run.ts';
 
 const oneTrial = ['--max-points', '1', '--max-pairs', '0'];
@@ -48,24 +48,38 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
   });
 
   it('batch/fixed passes, with points in its third row', async () => {
-    const { findings, points } = await run(0, 'batch/fixed', ...fewTrials);
+    const { findings, points } = await run(0, 'batch/fixed', ...fewTrialsOf('pause'));
     expect(findings).toEqual([]);
     expect(points.map(({ request }) => request).join()).toContain('SET bonus');
   });
 
   it('tick-backoff/fixed passes, because a later tick pays what a stale one left', async () => {
-    const { findings } = await run(0, 'tick-backoff/fixed');
+    const { findings } = await run(
+      0,
+      'tick-backoff/fixed',
+      ...(isFullSoak ? [] : ['--fault', 'pause']),
+    );
     expect(findings).toEqual([]);
   });
 
   it('tick-counters/fixed passes with the counters that detection lists', async () => {
-    const { findings, gapTexts } = await run(0, 'tick-counters/fixed', ...fewTrials);
+    const { findings, gapTexts } = await run(
+      0,
+      'tick-counters/fixed',
+      ...fewTrialsOf('overlap,pause'),
+    );
     expect(findings).toEqual([]);
     expect(gapTexts.join('\n')).toMatch(/ignores .*stats:bonus\.skipped/);
   });
 
   it.each(['fixed', 'fixed-unique-owner'])('orders/%s passes in kept JVMs', async (file) => {
-    const { findings, trials } = await run(0, `orders/${file}`, '--jobs', '1', ...fewTrials);
+    const { findings, trials } = await run(
+      0,
+      `orders/${file}`,
+      '--jobs',
+      '1',
+      ...fewTrialsOf('overlap,pause'),
+    );
     expect(findings).toEqual([]);
     // B starts after a real pause.
     const started = trials

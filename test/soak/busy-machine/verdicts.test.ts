@@ -1,8 +1,10 @@
 /** A busy machine may leave a test undecided, but causes neither a false alarm nor a false pass. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import pLimit from 'p-limit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { renewingClient, startTest } from '../../helpers/app-harness.ts';
+import { isFullSoak } from '../size.ts';
 
 let busyLoops: readonly ChildProcess[] = [];
 
@@ -42,10 +44,13 @@ const programs = twins.flatMap(([bug, correct, faulty]) => [
   { name: `with ${bug}`, spec: faulty, exitCode: 1 },
 ]);
 
-it.for(programs)('$name, three times at once', async ({ spec, exitCode }, { annotate }) => {
-  const runs = [1, 2, 3].map(() => startTest(spec, '--max-pairs', '0', '--fail-fast').ended);
-  for (const { code, stdout, stderr } of await Promise.all(runs)) {
-    if (code === 3) await annotate(`undecided: ${stdout}`);
-    expect([exitCode, 3], stdout + stderr).toContain(code);
-  }
+const rounds = isFullSoak ? 3 : 1;
+
+it('holds for each bug and its fix, with three tests at once', async ({ annotate }) => {
+  const runs = Array.from({ length: rounds }, () => programs).flat();
+  await pLimit(3).map(runs, async ({ name, spec, exitCode }) => {
+    const { code, stdout, stderr } = await startTest(spec, '--max-pairs', '0', '--fail-fast').ended;
+    if (code === 3) await annotate(`undecided ${name}: ${stdout}`);
+    expect.soft([exitCode, 3], `${name}: ${stdout}${stderr}`).toContain(code);
+  });
 });

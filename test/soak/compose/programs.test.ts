@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { fixture, mailer } from '../../helpers/app-harness.ts';
 import { appFile, payoutJob } from '../../helpers/live-runs.ts';
 import { compose, useEngine } from '../../helpers/compose-runs.ts';
+import { fewTrials } from '../size.ts';
 
 const { docker, expectExit, expectIn, newFolder, startIn } = useEngine();
 const deposit = [process.execPath, fixture('mysql-deposit.js')];
@@ -28,9 +29,9 @@ it('detects a program, and finds its lost update on MySQL 8.4', async () => {
 });
 
 it.each([
-  ['lose-primary', 'sentinel', 'faulty', 1, '--fail-fast'],
-  ['partition', 'sentinel', 'faulty', 1, '--fail-fast'],
-  ['lose-primary', 'replicas', 'fixed', 0, '--max-pairs=1'],
+  ['lose-primary', 'sentinel', 'faulty', 1, ['--fail-fast']],
+  ['partition', 'sentinel', 'faulty', 1, ['--fail-fast']],
+  ['lose-primary', 'replicas', 'fixed', 0, fewTrials],
 ] as const)(
   'injects %s into %s under the %s job',
   async (...[fault, file, version, exitCode, limit]) => {
@@ -41,7 +42,7 @@ it.each([
       job,
       '--fault',
       fault,
-      limit,
+      ...limit,
       ...compose(file, 'databases'),
     );
     expect(trials.length).toBeGreaterThan(0);

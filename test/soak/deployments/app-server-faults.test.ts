@@ -11,6 +11,7 @@ import {
 } from '../../helpers/app-harness.ts';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { useLab } from '../../helpers/servers.ts';
+import { fewTrials } from '../size.ts';
 
 describe('lose-primary', () => {
   const fault = ['--fault', 'lose-primary', '--max-pairs', '1'];
@@ -21,7 +22,7 @@ describe('lose-primary', () => {
     expect(findings).toMatchObject([
       { fault: 'lose-primary', invariant: 'balance-matches-ledger' },
     ]);
-    await expectExit(0, example('payout-job/fixed'), '--max-pairs', '2');
+    await expectExit(0, example('payout-job/fixed'), ...fewTrials);
   });
 
   it('is required to find the payout-job bug, which a pause does not expose', async () => {
@@ -51,7 +52,15 @@ describe('change-leader', () => {
   const fault = ['--fault', 'change-leader'];
 
   it('passes a correct program on ZooKeeper', async () => {
-    const { trials } = await expectExit(0, mailerOn('zookeeper'), ...fault, '--max-pairs', '1');
+    const { trials } = await expectExit(
+      0,
+      mailerOn('zookeeper'),
+      ...fault,
+      '--max-points',
+      '1',
+      '--max-pairs',
+      '1',
+    );
     expect(new Set(trials.map(({ outcome }) => outcome))).toEqual(new Set(['passed']));
   });
 

@@ -9,6 +9,7 @@ import { expectExit, scratchFolder, startTest } from '../../helpers/app-harness.
 import { startFencepost } from '../../helpers/fencepost.ts';
 import { useLab, usePatientLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
+import { fewTrials } from '../size.ts';
 
 const inLab = { lock: { system: 'redis' } };
 const quickly = ['--max-pairs', '0', '--fail-fast'];
@@ -51,7 +52,7 @@ describe('a live Redis', () => {
 
   it('passes the correct program, and leaves only the keys of others', async () => {
     await redis.set('theirs', '1');
-    await expectExit(0, folders('fenced'), ...live());
+    await expectExit(0, folders('fenced'), ...live(), ...fewTrials);
     expect(await redis.keys('*')).toEqual(['theirs']);
   });
 

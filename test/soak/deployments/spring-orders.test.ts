@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { useSpringOrders } from '../../e2e/app/spring-orders.ts';
+import { fewTrials } from '../size.ts';
 
 const variant = useSpringOrders();
 const invariant = 'stock-returned-once';
@@ -26,7 +27,7 @@ it('@Transactional around the lock is violated with no fault', async () => {
 });
 
 it('the lock around the transaction passes overlap', async () => {
-  await expectExit(0, variant('lock-around-transaction'), '--fault', 'overlap', '--max-pairs', '2');
+  await expectExit(0, variant('lock-around-transaction'), '--fault', 'overlap', ...fewTrials);
 });
 
 describe.each(['lock-around-transaction', 'token-unused'])('%s', (name) => {
@@ -37,7 +38,7 @@ describe.each(['lock-around-transaction', 'token-unused'])('%s', (name) => {
 });
 
 it('token-checked passes overlap, pause and crash', async () => {
-  const { trials } = await expectExit(0, variant('token-checked'), '--max-pairs', '1');
+  const { trials } = await expectExit(0, variant('token-checked'), ...fewTrials);
   const passed = trials.filter(({ outcome }) => outcome === 'passed');
   expect(new Set(passed.map(({ fault }) => fault))).toEqual(new Set(['overlap', 'pause', 'crash']));
 });

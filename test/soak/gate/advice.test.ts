@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { fixture, scratchFolder } from '../../helpers/app-harness.ts';
 import { teamIn, transcript } from '../../helpers/gate-advice.ts';
 import { useLab } from '../../helpers/servers.ts';
-import { isFullSoak } from '../size.ts';
+import { sampleOf } from '../size.ts';
 
 const service = { mode: 'service' };
 const units = {
@@ -52,9 +52,8 @@ const lockServices = [...systems, ...databases];
 
 describe.each(lockServices)('on %s', (system) => {
   const lab = useLab({ system });
-  const turn = lockServices.indexOf(system) % unitNames.length;
 
-  it.each(unitNames.filter((_, at) => isFullSoak || at === turn))(
+  it.each(sampleOf(unitNames, unitNames.length, lockServices.indexOf(system)))(
     'a correct %s ships within three commands, and its faulty twin does not',
     async (unit) => {
       const folder = scratchFolder();

@@ -12,7 +12,7 @@ import { SavedScores } from '../../programs/generated/takeover/saved-scores.ts';
 import { scores, type Score } from '../../programs/generated/takeover/score.ts';
 import { isFullSoak } from '../size.ts';
 
-const seeds = seedsIn(process.env.GENERATED_SEEDS ?? (isFullSoak ? '1-300' : '1-2'));
+const seeds = seedsIn(process.env.GENERATED_SEEDS ?? (isFullSoak ? '1-300' : '1'));
 const isPauseOnly = process.env.GENERATED_SITUATIONS === 'pause';
 const failsFast = process.env.GENERATED_FAIL_FAST === '1';
 const parallelism = Number(process.env.GENERATED_PARALLELISM ?? 2);

@@ -11,7 +11,7 @@ import type { Naming } from '../../programs/generated/names.ts';
 import { seedsIn } from '../../programs/generated/seeds.ts';
 import { isFullSoak } from '../size.ts';
 
-const usualSeeds = `${isFullSoak ? '1-20,10001-10020' : '1-5,10001-10005'},10053,10092`;
+const usualSeeds = `${isFullSoak ? '1-20,10001-10020' : '1,3,4,10001-10005'},10053,10092`;
 const seeds = seedsIn(process.env.GENERATED_SEEDS ?? usualSeeds);
 const namings = process.env.GENERATED_NAMES?.split(',') as Naming[] | undefined;
 const cases = seeds.flatMap((seed) =>

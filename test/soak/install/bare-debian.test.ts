@@ -9,6 +9,7 @@ import { checkout } from '../../e2e/install/sandbox.ts';
 import { catalog } from '../../helpers/chaos.ts';
 import { noRows } from '../../helpers/own-statements.ts';
 import { stdoutOf, useSlimRoot, type SlimRoot } from './slim-root.ts';
+import { sampleOf } from '../size.ts';
 
 const releases = [
   { version: 12, name: 'bookworm', movesRedisClock: true },
@@ -184,15 +185,19 @@ describe.concurrent.each(releases)('Debian $version', ({ version, name, movesRed
   describe('faults', inOrder, () => {
     beforeAll(() => debian.install('tester'), 600_000);
 
-    test.each(Object.entries(faultScenarios))('on %s take effect', async (system, scenarios) => {
-      const args = `${Object.keys(scenarios).join(' ')} --matrix ${system} --no-controls`;
-      const { cells, problems } = await runInLab(debian, 'tester', args);
-      const unproven = Object.entries(scenarios).flatMap(([scenario, faults]) => {
-        const proven = provenFaults(cells.filter((cell) => cell.scenario === scenario));
-        return faults.filter((fault) => !proven.includes(fault));
-      });
-      expect(unproven, problems).toEqual([]);
-    });
+    // The releases take turns at the lock systems, and the newest has Redis.
+    test.each(sampleOf(Object.entries(faultScenarios), releases.length, 13 - version))(
+      'on %s take effect',
+      async (system, scenarios) => {
+        const args = `${Object.keys(scenarios).join(' ')} --matrix ${system} --no-controls`;
+        const { cells, problems } = await runInLab(debian, 'tester', args);
+        const unproven = Object.entries(scenarios).flatMap(([scenario, faults]) => {
+          const proven = provenFaults(cells.filter((cell) => cell.scenario === scenario));
+          return faults.filter((fault) => !proven.includes(fault));
+        });
+        expect(unproven, problems).toEqual([]);
+      },
+    );
 
     test('of a program take effect', async () => {
       const file = '~/.local/lib/node_modules/fencepost/scenarios/apps/interest-job/fixed.yaml';

@@ -143,9 +143,15 @@ test('each commit of a history gets the right decision', { timeout: 3_600_000 },
     git init && git config user.name test && git config user.email test@example.com
     fencepost ${initArguments.join(' ')}`);
   // The team has collected once, and has waived the risks that the gate printed.
-  const first = await shell(folder, 'fencepost checklist --collect --context staging -o json');
+  const quickly = '--max-points 1 --max-pairs 0';
+  const first = await shell(
+    folder,
+    `fencepost checklist --collect --context staging ${quickly} -o json`,
+  );
   expect(first.code, first.stderr).toBe(3);
-  waiveRisks(folder, JSON.parse(first.stdout) as ChecklistReport);
+  const report = JSON.parse(first.stdout) as ChecklistReport;
+  const risks = report.findings.filter(({ id }) => id !== 'untested-orderings');
+  waiveRisks(folder, { ...report, findings: risks });
 
   await commit('README.md', 'Pays invoices.');
   // A pull request needs nothing from an earlier job.

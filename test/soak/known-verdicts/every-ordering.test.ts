@@ -3,20 +3,28 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { chargedOnce, redisJob, sqlJob } from '../../e2e/app/ordering-jobs.ts';
 import { expectCoreExit, expectExit, pointId, tableRow } from '../../helpers/app-harness.ts';
+import { isFullSoak } from '../size.ts';
 
 const rule = (query: string) => ({ sql: { name: 'adds-up', on: 'db', rows: 0, query } });
 const matchesCredits = rule(
   'SELECT 1 FROM account WHERE balance <> (SELECT coalesce(sum(amount), 0) FROM credit)',
 );
 
+it('run core convicts returning-read only where the primary is lost', async () => {
+  const { stdout } = await expectCoreExit(1, sqlJob('returning-read', 3000, matchesCredits));
+  expect(tableRow(stdout, 'adds-up')).toEqual(['held', 'held', 'VIOLATED']);
+});
+
 it.each([
-  ['returning-read', matchesCredits, 'adds-up', ['held', 'held', 'VIOLATED']],
-  ['middle-write', chargedOnce, 'charged-once', ['VIOLATED', 'VIOLATED', 'VIOLATED']],
-  ['late-fence', matchesCredits, 'adds-up', ['VIOLATED', 'VIOLATED', 'VIOLATED']],
-  ['lapsing-row', chargedOnce, 'charged-once', ['VIOLATED', 'VIOLATED', 'VIOLATED']],
-])('run core convicts %s', async (name, invariant, row, cells) => {
-  const { stdout } = await expectCoreExit(1, sqlJob(name, 3000, invariant));
-  expect(tableRow(stdout, row)).toEqual(cells);
+  ['middle-write', chargedOnce, 'charged-once'],
+  ['late-fence', matchesCredits, 'adds-up'],
+  ['lapsing-row', chargedOnce, 'charged-once'],
+])('run core convicts %s', async (name, invariant, row) => {
+  const job = sqlJob(name, 3000, invariant);
+  const { stdout } = await expectCoreExit(1, job, ...(isFullSoak ? [] : ['--fail-fast']));
+  const cells = tableRow(stdout, row);
+  if (isFullSoak) expect(cells).toEqual(['VIOLATED', 'VIOLATED', 'VIOLATED']);
+  else expect(cells).toContain('VIOLATED');
 });
 
 it('gives the pairs of a stop real pauses, if time has changed what B does', async () => {

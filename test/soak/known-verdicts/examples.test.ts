@@ -1,13 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { example, exampleViolations, expectExit } from '../../helpers/app-harness.ts';
-
-const fewPairs = ['--max-pairs', '4'];
+import { fewTrials, fewTrialsOf } from '../size.ts';
 
 describe.each(Object.entries(exampleViolations))('%s', (name, invariants) => {
   it('fails, and its fixed version passes', async () => {
     const faulty = await expectExit(1, example(`${name}/faulty`), '--fail-fast');
     expect(faulty.findings.map(({ invariant }) => invariant)).toEqual(invariants);
-    await expectExit(0, example(`${name}/fixed`), ...fewPairs);
+    await expectExit(0, example(`${name}/fixed`), ...fewTrialsOf('pause'));
   });
 });
 
@@ -19,6 +18,6 @@ describe.each([
   it('fails, and its fixed version passes', async () => {
     const faulty = await expectExit(1, example(`${name}/faulty`), '--fail-fast');
     expect(faulty.findings).toMatchObject([{ fault, invariant, confirmed: true }]);
-    await expectExit(0, example(`${name}/fixed`), ...fewPairs);
+    await expectExit(0, example(`${name}/fixed`), ...fewTrials);
   });
 });

@@ -21,9 +21,9 @@ const marked = ({ findings }: AppReport) =>
 const causes = ({ findings }: AppReport) => new Set(findings.map(({ cause }) => cause?.code));
 
 it('does not pass a binary value that the work rewrites, and that has a time', async () => {
-  const { problems } = await run(3, 'pickled-cart/faulty');
+  const { problems } = await run(3, 'pickled-cart/faulty', ...fewTrials);
   expect(problems.map(({ code }) => code)).toEqual(['invariant-unchecked']);
-  await run(0, 'pickled-cart/fill');
+  await run(0, 'pickled-cart/fill', ...fewTrials);
 });
 
 describe.each(isFullSoak ? [1, 2, 3] : [1])('verdict, round %i', () => {
@@ -79,7 +79,7 @@ describe('report', () => {
   });
 
   it('lists the data that it does not compare', async () => {
-    const { gapTexts } = await run(0, 'large-object/app');
+    const { gapTexts } = await run(0, 'large-object/app', ...fewTrials);
     expect(gapTexts).toContain('Not compared in "db": large objects, the sequence ticket.');
   });
 });

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { expectExit, startTest } from '../../helpers/app-harness.ts';
 import { knownVerdicts, readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
-import { fewTrials, isFullSoak } from '../size.ts';
+import { fewTrials, fewTrialsOf, isFullSoak } from '../size.ts';
 
 const savesRecords = process.env.WRITE_FIXTURES === '1';
 
@@ -22,11 +22,14 @@ export function testRows(folder: 'verdicts' | 'reports' | 'timing'): void {
 
 type Row = (typeof knownVerdicts)[number];
 
-/** `npm test` judges the saved records of all the trials of a report, so a few are enough here. */
-function selectionOf({ name, options, cause, trial }: Row): readonly string[] {
+/** `npm test` judges the saved records of all the trials of a program, so a few are enough here. */
+function selectionOf({ name, options, exitCodes, cause, trial }: Row): readonly string[] {
   const whole = [...options, ...(cause ? [] : ['--fail-fast'])];
-  if (isFullSoak || savesRecords || !name.startsWith('reports/')) return whole;
-  return trial === undefined ? [...whole, ...fewTrials] : ['--only', trial];
+  if (isFullSoak || savesRecords) return whole;
+  if (trial !== undefined) return ['--only', trial];
+  if (!exitCodes.includes(0)) return whole;
+  const hasDefaultFaults = name.startsWith('reports/') && options.length === 0;
+  return [...whole, ...(hasDefaultFaults ? fewTrialsOf('overlap,pause') : fewTrials)];
 }
 
 async function expectVerdict(row: Row): Promise<void> {

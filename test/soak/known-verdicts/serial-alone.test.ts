@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { expectExit, fixture, mailer, pidLog, pointId, racer } from '../../helpers/app-harness.ts';
 import { wallet } from '../../e2e/app/wallet.ts';
+import { fewTrials } from '../size.ts';
 
 const invariants = [{ serial: { name: 'same-as-serial' } }];
 
@@ -43,13 +44,19 @@ it.each([
   'shared-owner-token/fixed',
   'fail-open/fixed',
 ])('passes %s', async (name) => {
-  const { verdicts } = await expectExit(0, withSerial(name), '--fault', 'overlap');
+  const { verdicts } = await expectExit(0, withSerial(name), '--fault', 'overlap', ...fewTrials);
   expect(verdicts[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
 });
 
 it('passes a program with a fencing token once the file lists it and its counter', async () => {
   const listed = [{ serial: { name: 'same-as-serial', ignore: ['account.fence', 'fence'] } }];
-  await expectExit(0, withSerial('key-too-narrow/fixed', listed), '--fault', 'overlap');
+  await expectExit(
+    0,
+    withSerial('key-too-narrow/fixed', listed),
+    '--fault',
+    'overlap',
+    ...fewTrials,
+  );
 });
 
 it('finds a repeated HTTP write, unless it has an idempotency key', async () => {

@@ -23,6 +23,7 @@ import {
 } from '../../helpers/live-runs.ts';
 import type { Staging, StagingKind } from '../../helpers/staging.ts';
 import { until } from '../../helpers/until.ts';
+import { isFullSoak } from '../size.ts';
 
 const sabotage = fileURLToPath(new URL('../../clusters/staging/sabotage', import.meta.url));
 const disturbances = [
@@ -31,6 +32,9 @@ const disturbances = [
   ['is-slow', 'acts-after-exit'],
   ['meets-ctrl-c', 'is-followed-by-ctrl-c'],
 ];
+
+/** In the usual size, each command meets one disturbance in `run` and another in `test`. */
+const turns = isFullSoak ? 2 : disturbances.length;
 
 interface Subject {
   readonly title: string;
@@ -118,7 +122,7 @@ for (const { title, kind, commands, args } of subjects) {
         .sample(fc.constantFrom(...modes), commands + 1)
         .map((mode, index) => ({ mode, index }))
         // `run` and `test` share the driver, so they take turns at the pairs of a command and a disturbance.
-        .filter(({ index }) => (row + index) % 2 === (title.startsWith('run') ? 0 : 1)),
+        .filter(({ index }) => (row + index) % turns === (title.startsWith('run') ? 0 : 1)),
     );
     test.each(cases)('command $index $mode', async ({ mode, index }) => {
       const calls = mkdtempSync(join(staging().folder, 'calls-'));

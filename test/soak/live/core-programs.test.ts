@@ -4,7 +4,7 @@ import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { tableRow } from '../../helpers/app-harness.ts';
 import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
 import { appFile, expectOn, payoutJob, payoutSteps, useStaging } from '../../helpers/live-runs.ts';
-import { cellsWith, fewPairs } from '../size.ts';
+import { cellsWith, fewPairs, isFullSoak } from '../size.ts';
 
 const consent = ['--allow-writes', 'lock'];
 const allowAll = ['--allow', 'lose-replica,lose-primary,change-leader', ...consent];
@@ -45,6 +45,9 @@ for (const kind of ['sentinel', 'cluster'] as const) {
       expectFewKills(result);
     });
 
+    // The rest does not depend on the topology.
+    if (kind === 'cluster' && !isFullSoak) return;
+
     test('compares the trials on temporary servers with serial runs on the cluster', async () => {
       const file = payoutJob(staging(), 'fixed', {
         setup: [],
@@ -55,11 +58,21 @@ for (const kind of ['sentinel', 'cluster'] as const) {
       expectFewKills(await expectOn(staging(), 0, 'run', 'core', file, ...allowAll, ...few));
     });
 
-    test.each([[['run', 'core']], [['test', '--max-points', '1', '--max-pairs', '0']]])(
+    test.each([[['run', 'core']], [['test']]])(
       '%j does not pass without permission for the server faults',
       async (command) => {
         const file = payoutJob(staging(), 'faulty', { faults: undefined });
-        const { stdout, kills } = await expectOn(staging(), 3, ...command, file, ...consent);
+        const { stdout, kills } = await expectOn(
+          staging(),
+          3,
+          ...command,
+          file,
+          ...consent,
+          '--max-points',
+          '1',
+          '--max-pairs',
+          '0',
+        );
         const row = tableRow(stdout, 'balance-matches-ledger').slice(0, 3);
         expect([row, kills]).toEqual([
           [expect.stringMatching(/^held/), 'not permitted', 'not permitted'],

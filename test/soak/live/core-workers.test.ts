@@ -5,33 +5,39 @@ import { ownQueue } from '../../e2e/app/background-work.ts';
 import { expectExit, scratchFolder, tableRow } from '../../helpers/app-harness.ts';
 import { expectOn, payoutWorker, useStaging } from '../../helpers/live-runs.ts';
 import { useLab } from '../../helpers/servers.ts';
-import { cellsWith, fewPairs } from '../size.ts';
+import { cellsWith, fewPairs, sampleOf } from '../size.ts';
 
 const consent = ['--allow-writes', 'lock'];
 const allowAll = ['--allow', 'lose-replica,lose-primary', ...consent];
 
-describe.each(['sentinel', 'cluster'] as const)('%s', (kind) => {
+const kinds = ['sentinel', 'cluster'] as const;
+const workers = [
+  ['faulty', 1, 'VIOLATED'],
+  ['fixed', 0, 'held'],
+] as const;
+
+describe.each(kinds)('%s', (kind) => {
   const staging = useStaging(kind, { aof: true });
 
-  test.each([
-    ['faulty', 1, 'VIOLATED'],
-    ['fixed', 0, 'held'],
-  ] as const)('the %s worker exits %i', async (version, exitCode, underPrimaryLoss) => {
-    const file = payoutWorker(staging(), version);
-    const { stdout, trials = [] } = await expectOn(
-      staging(),
-      exitCode,
-      'run',
-      'core',
-      file,
-      ...allowAll,
-      ...fewPairs,
-    );
-    expect(tableRow(stdout, 'balance-matches-ledger')).toEqual(
-      cellsWith(fewPairs, ['held', 'held', underPrimaryLoss]),
-    );
-    expect(trials.filter(({ takeover }) => !takeover)).toEqual([]);
-  });
+  test.each(sampleOf(workers, kinds.length, kinds.indexOf(kind)))(
+    'the %s worker exits %i',
+    async (version, exitCode, underPrimaryLoss) => {
+      const file = payoutWorker(staging(), version);
+      const { stdout, trials = [] } = await expectOn(
+        staging(),
+        exitCode,
+        'run',
+        'core',
+        file,
+        ...allowAll,
+        ...fewPairs,
+      );
+      expect(tableRow(stdout, 'balance-matches-ledger')).toEqual(
+        cellsWith(fewPairs, ['held', 'held', underPrimaryLoss]),
+      );
+      expect(trials.filter(({ takeover }) => !takeover)).toEqual([]);
+    },
+  );
 });
 
 describe('a server that other clients use', () => {

@@ -8,9 +8,10 @@ import { expect, it } from 'vitest';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 import { bugsFolder, publishedBugs } from '../../programs/libraries/published-bugs.ts';
-import { fewPairs } from '../size.ts';
+import { fewPairs, isFullSoak } from '../size.ts';
 
 const copy = fileURLToPath(new URL('../../../build/published-bugs', import.meta.url));
+const savesRecords = process.env.WRITE_FIXTURES === '1';
 const timeoutMs = 1_500_000;
 
 const installed = new Set<string>();
@@ -23,21 +24,27 @@ async function install(folder: string) {
   installed.add(folder);
 }
 
+/** `npm test` judges the saved records of all the trials, so one fault is enough here. */
+function selectionOf(bugFault: string | undefined): readonly string[] {
+  if (isFullSoak || savesRecords) return [];
+  return [...fewPairs, ...(bugFault === undefined ? [] : ['--fault', bugFault])];
+}
+
 it.each(publishedBugs.map((row) => [row.name, row] as const))(
   '%s',
-  async (name, { folder, file, args, exitCode, invariant, cause }) => {
+  async (name, { folder, file, args, exitCode, invariant, cause, bugFault }) => {
     await install(folder);
     const { answers, findings, out, stdout } = await expectExit(
       exitCode,
       join(copy, folder, file),
-      ...fewPairs,
+      ...selectionOf(bugFault),
       ...args,
     );
     expect(answers?.client, stdout).toMatchObject(
       cause ? { verdict: 'violated', causes: [{ code: cause }] } : { verdict: 'held' },
     );
     if (invariant) expect(findings.map((one) => one.invariant)).toContain(invariant);
-    if (process.env.WRITE_FIXTURES === '1') saveRecords(name, readRecords(join(out, 'latest')));
+    if (savesRecords) saveRecords(name, readRecords(join(out, 'latest')));
   },
   timeoutMs,
 );

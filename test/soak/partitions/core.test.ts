@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import { nsKinds } from '../../helpers/nscluster.ts';
+import { sampleOf } from '../size.ts';
 
 test.each(nsKinds)('core on %s kills only with permission, and fits on a screen', async (kind) => {
   const cluster = await nsClusterForTest(kind);
@@ -37,7 +38,7 @@ test.each(nsKinds)('core on %s kills only with permission, and fits on a screen'
     );
 });
 
-test.each(nsKinds)('core on %s puts the wallet in its table', async (kind) => {
+test.each(sampleOf(nsKinds, 2))('core on %s puts the wallet in its table', async (kind) => {
   const cluster = await nsClusterForTest(kind);
   const isRedis = kind === 'sentinel' || kind === 'cluster';
   const allowed = `lose-replica,${isRedis ? 'lose-primary' : 'change-leader'}`;

@@ -9,9 +9,9 @@ import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import type { NsKind } from '../../helpers/nscluster.ts';
 import { waiveRisks } from '../../helpers/release-gate.ts';
 import { initArguments, killsAndPartitions, payoutService } from '../../helpers/payout-service.ts';
+import { isFullSoak, sampleOf } from '../size.ts';
 
 const kinds = ['sentinel', 'etcd', 'zk'] as const;
-const isFull = process.env['SOAK_FULL'] === '1';
 const timeout = 3_600_000;
 
 async function gateOn(kind: NsKind) {
@@ -21,7 +21,7 @@ async function gateOn(kind: NsKind) {
   const client = readFileSync(join(service.folder, 'lock.js'), 'utf8');
   service.write('lock.js', client.replace(/\bname: .*/, "name: 'main',"));
   // The gate adds the server faults.
-  if (!isFull) appendFileSync(join(service.folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
+  if (!isFullSoak) appendFileSync(join(service.folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
   const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
   const waive = (reason: string, ids: readonly string[]) =>
     ids.map((id) => ({ id, scope: '*', reason, owner: 'Payments', expires }));
@@ -70,19 +70,23 @@ async function gateOn(kind: NsKind) {
   return { ...service, allowed, collect };
 }
 
-test.each(kinds)('on %s, the faulty job does not ship', { timeout }, async (kind) => {
-  const { collect, write } = await gateOn(kind);
-  write('migrations/2.sql', 'DROP INDEX once;');
-  const { coverage, remedy } = await collect(1);
-  expect(coverage).toHaveLength(1);
-  expect(Object.keys(coverage[0]?.results ?? {}).join()).not.toMatch(/primary|leader/);
-  expect(remedy).toBeUndefined();
-  expect((await collect(1)).injected).toBe(0);
-});
+test.each(sampleOf(kinds, 3, 1))(
+  'on %s, the faulty job does not ship',
+  { timeout },
+  async (kind) => {
+    const { collect, write } = await gateOn(kind);
+    write('migrations/2.sql', 'DROP INDEX once;');
+    const { coverage, remedy } = await collect(1);
+    expect(coverage).toHaveLength(1);
+    expect(Object.keys(coverage[0]?.results ?? {}).join()).not.toMatch(/primary|leader/);
+    expect(remedy).toBeUndefined();
+    expect((await collect(1)).injected).toBe(0);
+  },
+);
 
-test.each(kinds)('on %s, the fixed job ships', { timeout }, async (kind) => {
+test.each(sampleOf(kinds, 3, 2))('on %s, the fixed job ships', { timeout }, async (kind) => {
   const { collect, allowed, folder } = await gateOn(kind);
-  const rounds = kind === 'sentinel' && isFull ? 5 : 1;
+  const rounds = kind === 'sentinel' && isFullSoak ? 5 : 1;
   for (let round = 0; round < rounds; round += 1) {
     rmSync(join(folder, 'fencepost-runs'), { recursive: true, force: true });
     const { tested } = await collect(0);

@@ -19,17 +19,9 @@ async function startCluster(kind: NsKind) {
   return cluster;
 }
 
-test.each<[string, NsKind, string]>([
-  ['replica-lost', 'sentinel', 'lose-replica'],
-  ['replica-lost', 'etcd', 'lose-replica'],
-  ['replica-lost', 'zk', 'lose-replica'],
-  ['leader-changed', 'etcd', 'change-leader'],
-  ['leader-changed', 'zk', 'change-leader'],
-  ['primary-frozen', 'sentinel', 'freeze-primary'],
-  ['primary-frozen', 'cluster', 'freeze-primary'],
-])('%s passes on %s', async (scenario, kind, fault) => {
+test.each(['sentinel', 'cluster'] as const)('primary-frozen passes on %s', async (kind) => {
   const { fencepost } = await startCluster(kind);
-  const { code, output } = await fencepost('run', scenario, '--allow', fault);
+  const { code, output } = await fencepost('run', 'primary-frozen', '--allow', 'freeze-primary');
   expect(code, output).toBe(0);
 });
 

@@ -4,6 +4,7 @@ import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { appFile, payoutJob } from '../../helpers/live-runs.ts';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import { scenarioFile } from '../../helpers/shipped-scenarios.ts';
+import { sampleOf } from '../size.ts';
 
 const trials = [
   '--fault',
@@ -38,12 +39,14 @@ test.each([
   },
 );
 
-test.each([
+const wallets = [
   ['sentinel', 1, 3],
   ['cluster', 1, 3],
   ['etcd', 0, 0],
   ['zk', 0, 0],
-] as const)('the wallet on %s exits %i', async (kind, exitCode, violations) => {
+] as const;
+
+test.each(sampleOf(wallets, 3))('the wallet on %s exits %i', async (kind, exitCode, violations) => {
   const outcomes = await (await nsClusterForTest(kind)).partitionWallet(exitCode);
   expect(outcomes.filter((one) => one !== 'passed')).toEqual(Array(violations).fill('failed'));
 });

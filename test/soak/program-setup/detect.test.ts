@@ -5,6 +5,7 @@ import { fixture } from '../../helpers/app-harness.ts';
 import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { rowsOf } from '../../helpers/postgres.ts';
 import { useLab } from '../../helpers/servers.ts';
+import { fewTrials } from '../size.ts';
 
 const database = useLab({ system: 'postgres' });
 
@@ -22,7 +23,7 @@ it.each([
     );
     expect(init.code, init.stderr).toBe(0);
     const { code, stdout, stderr } = await coupons.run(
-      'fencepost test --lab --fail-fast --output json',
+      `fencepost test --lab --fail-fast --output json ${exitCode === 0 ? fewTrials.join(' ') : ''}`,
     );
     expect(code, stdout).toBe(exitCode);
     expect(stderr).not.toContain('warning');

@@ -13,6 +13,7 @@ import {
   scratchFolder,
   startTest,
 } from '../../helpers/app-harness.ts';
+import { fewTrials } from '../size.ts';
 
 interface ServerEvent {
   readonly type: string;
@@ -200,7 +201,7 @@ describe('RabbitMQ', () => {
     const { trials, codes, runId, gapTexts } = await expectExit(
       exitCode,
       deposits(variant),
-      '--fail-fast',
+      ...(exitCode === 0 ? fewTrials : ['--fail-fast']),
     );
     expect(codes).toEqual([]);
     expect(gapTexts.join()).toContain('"mq"');

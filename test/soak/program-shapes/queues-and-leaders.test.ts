@@ -1,6 +1,7 @@
 /** Queues, leaders and long leases, with small programs. The survey `public-software` has real ones. */
 import { describe, expect, it } from 'vitest';
 import { expectExit, mailer, service, trialBefore } from '../../helpers/app-harness.ts';
+import { fewPairs } from '../size.ts';
 
 describe('a queue', () => {
   it('has its built key found, and B is awaited although it looks at the job first', async () => {
@@ -22,7 +23,7 @@ describe('a queue', () => {
   });
 
   it('passes with an idempotent job', async () => {
-    await expectExit(0, service('queue-worker.js'), '--fault', 'overlap,pause,crash');
+    await expectExit(0, service('queue-worker.js'), '--fault', 'overlap,pause,crash', ...fewPairs);
   });
 
   it('is not blamed for a list of active jobs that has no expiry', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { example, expectExit } from '../../helpers/app-harness.ts';
 import { claimer, payer } from '../../e2e/app/sql-apps.ts';
+import { fewTrials } from '../size.ts';
 
 it.each([
   ['a PostgreSQL lease row', payer('postgres'), payer('postgres', 'fixed'), 'paid-once'],
@@ -9,7 +10,7 @@ it.each([
 ])('with %s, only the fixed program passes', async (_, faulty, fixed, invariant) => {
   const { findings } = await expectExit(1, faulty, '--fail-fast');
   expect(findings).toMatchObject([{ invariant, confirmed: true }]);
-  await expectExit(0, fixed, '--max-pairs', '4');
+  await expectExit(0, fixed, ...fewTrials);
 });
 
 it('finds a release that does not check the owner', async () => {
@@ -18,14 +19,7 @@ it('finds a release that does not check the owner', async () => {
 });
 
 it('passes a correct program under the other faults', async () => {
-  await expectExit(
-    0,
-    payer('postgres', 'fixed'),
-    '--fault',
-    'crash,lose-reply,cut',
-    '--max-pairs',
-    '1',
-  );
+  await expectExit(0, payer('postgres', 'fixed'), '--fault', 'crash,lose-reply,cut', ...fewTrials);
 });
 
 describe.each(['postgres', 'mysql'])('every kind of lease in %s', (system) => {
@@ -35,7 +29,7 @@ describe.each(['postgres', 'mysql'])('every kind of lease in %s', (system) => {
     expect(lock.leaseMs).toBe(3000);
     expect(trials.at(-1)).toMatchObject({ takeover: true });
     expect(findings).toMatchObject([{ invariant: 'paid-once', expiry: 'natural' }]);
-    await expectExit(0, claimer(system, 'start-only fixed', { lease: '3s' }), '--max-pairs', '2');
+    await expectExit(0, claimer(system, 'start-only fixed', { lease: '3s' }), ...fewTrials);
   });
 
   it('tests a heartbeat whose timeout is set in the program', async () => {
@@ -52,7 +46,7 @@ describe.each(['postgres', 'mysql'])('every kind of lease in %s', (system) => {
   });
 
   it('fails a session lock only if the data has another connection', async () => {
-    const faults = ['--fault', 'overlap,pause,crash', '--max-pairs', '3'];
+    const faults = ['--fault', 'overlap,pause,crash', ...fewTrials];
     const { trials } = await expectExit(0, payer(system, 'session-lock'), ...faults);
     expect(trials).toContainEqual(expect.objectContaining({ expiry: 'session', takeover: true }));
     const { findings } = await expectExit(1, payer(system, 'own-session'), '--fail-fast');

@@ -16,6 +16,7 @@ import { operatorOf } from '../../contract/systems/sql/command-line.ts';
 import { connect } from '../../contract/systems/sql/database.ts';
 import { pathOf } from '../../programs/public-software/packages.ts';
 import { pypi } from '../../programs/public-software/sql-libraries.ts';
+import { sampleOf } from '../size.ts';
 
 const start = useClients();
 const timeout = 900_000;
@@ -73,7 +74,11 @@ test.for([
   }),
 );
 
-test.for(applications.filter(({ name }) => ['oscar', 'trac', 'ihatemoney'].includes(name)))(
+const withoutLocks = applications.filter(({ name }) =>
+  ['oscar', 'trac', 'ihatemoney'].includes(name),
+);
+
+test.for(sampleOf(withoutLocks, 2))(
   'the database of $name has no lock and no claim',
   { timeout },
   async ({ name, file, database }) => {

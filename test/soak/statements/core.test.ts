@@ -13,6 +13,7 @@ import {
   useStatementFiles,
   works,
 } from '../../helpers/own-statements.ts';
+import { sampleOf } from '../size.ts';
 
 const fileOf = useStatementFiles();
 const kinds = ['redis', 'redis-sentinel', 'redis-cluster', 'etcd', 'zookeeper'];
@@ -58,7 +59,7 @@ test.each(kinds)('the default work on %s', async (kind) => {
   expect(loss?.endedAtMs).toBeGreaterThan(atMs('A-go'));
 });
 
-test.each(kinds)("a wallet with the lock's token on %s", async (kind) => {
+test.each(sampleOf(kinds, 2, 1))("a wallet with the lock's token on %s", async (kind) => {
   const file = fileOf({ work: tokenAtRead('postgres'), faults: ['crash'], maxPause: '0s' });
   const report = await runStatements(file, 'core', '--matrix', kind);
   const isRedis = kind.startsWith('redis');

@@ -10,7 +10,7 @@ const situations = process.env['STATEMENT_SITUATIONS'] === 'pause' ? 'pause' : '
 /** A case with two operations becomes several programs, with some hundred trials each. */
 const perCaseMs = 40 * 60_000;
 
-test.each(sampleOf(statementCases(), 12))(
+test.each(sampleOf(statementCases(), 36))(
   '%s',
   async (name) => {
     const { ofStatements, ofProgram, folder } = await compareWithProgram(name, situations);

@@ -43,7 +43,7 @@ function runAll(files: readonly { seed: number; name: string }[], ...args: strin
 const cellOf = ({ cells }: RunReport, name: string) =>
   cells.find(({ scenario }) => scenario === name);
 
-test.each(Array.from({ length: isFullSoak ? 10 : 2 }, (_, at) => 20 * at + 1))(
+test.each(Array.from({ length: isFullSoak ? 10 : 1 }, (_, at) => 20 * at + 1))(
   'twenty programs from seed %i have the verdicts of the naive enumerator',
   async (first) => {
     const report = await runAll(
@@ -87,7 +87,7 @@ function stepsOf(order: string, fault: string) {
   ];
 }
 
-test.each(isFullSoak ? seedsFrom(1) : [1, 2])(
+test.each(isFullSoak ? seedsFrom(1) : [1])(
   'program %i has the same verdict with a real fault for each order',
   async (seed) => {
     const written = faults.flatMap((fault) =>

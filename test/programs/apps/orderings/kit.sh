@@ -1,4 +1,6 @@
 # The helpers of the jobs in this folder.
+# Debian's wrapper of psql takes longer to start than psql itself.
+for programs in /usr/lib/postgresql/*/bin; do PATH=$programs:$PATH; done
 redis() { redis-cli -u "$LOCK_URL" "$@"; }
 sql() { psql -XqAt "$DB_URL" -c "$1"; }
 lock() { [ "$(redis SET lock:job $$ NX PX "$LEASE_MS")" = OK ]; }
