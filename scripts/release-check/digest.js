@@ -21,33 +21,43 @@ export function readProject() {
 }
 
 /**
- * A soak test depends on the product, the helpers and the programs. It depends on no other test, and on the manual
- * only if it names a page. A command depends on every file.
+ * A soak test depends on the product and the programs, on the TypeScript files in `test/` that it loads, and on the
+ * pages of the manual that those name. A command depends on every file.
  * @param {Map<string, string>} project
  * @param {string | undefined} test the path of a soak test, or undefined for a command
  */
 export function digestOf(project, test) {
-  const readsManual = test === undefined || namesManual(test);
-  /** @param {string} path */
-  const isInput = (path) => {
-    if (test === undefined) return true;
-    if (path.endsWith('.test.ts')) return path === test;
-    return isManual(path) ? readsManual : path !== stagesFile;
-  };
+  const isInput = test === undefined ? () => true : inputsOf(test);
   const inputs = [...project].filter(([path]) => isInput(path));
   return createHash('sha256').update(JSON.stringify(inputs)).digest('hex');
 }
 
-/** Searches the strings of a test, and of the files in `test/` that it imports. @param {string} test */
-function namesManual(test) {
-  const files = new Set([test]);
+/** @param {string} test @returns {(path: string) => boolean} */
+function inputsOf(test) {
+  const loaded = loadedBy(test);
+  // A name such as 'docs' or `docs/guides/${name}.md` stands for every page that begins with it.
+  const named = [...loaded.values()].flatMap(
+    (text) => text.match(/(?<=['"`/])(?:docs(?:\/[\w./-]*|(?=['"`]))|[A-Z]+\.md)/g) ?? [],
+  );
+  return (path) => {
+    if (isManual(path)) return named.some((name) => path.startsWith(name));
+    if (/^test\/(?!programs\/|fixtures\/).*\.ts$/.test(path)) return loaded.has(path);
+    return path !== stagesFile && !path.startsWith('scripts/release-check');
+  };
+}
+
+/** The test, the configuration of Vitest, and the files in `test/` that they name. @param {string} test */
+function loadedBy(test) {
+  /** @type {Map<string, string>} */
+  const texts = new Map();
+  const files = new Set([test, 'test/vitest.config.ts']);
   for (const file of files) {
     const text = fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '';
-    if (/['"`/](?:docs['"`/]|(?:README|CHANGELOG|CONTRIBUTING)\.md)/.test(text)) return true;
-    for (const [, relative] of text.matchAll(/(?:from |import\(?) ?'(\.[^']+)'/g)) {
-      const path = join(dirname(file), relative);
+    texts.set(file, text);
+    for (const [, name] of text.matchAll(/'((?:\.|test\/)[\w./-]+\.ts)'/g)) {
+      const path = name.startsWith('.') ? join(dirname(file), name) : name;
       if (path.startsWith('test/')) files.add(path);
     }
   }
-  return false;
+  return texts;
 }

@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const maxJobsPerCore = 3;
 /** A further file starts only if this share of the processor time was idle, so that the others keep their leases. */
-const minIdleShare = 0.35;
+const minIdleShare = 0.25;
 /** Long enough for a file that has just started to show its load. */
-const windowMs = 8000;
+const windowMs = 6000;
 
 /**
  * Runs the jobs in their order, and returns when the last has ended.

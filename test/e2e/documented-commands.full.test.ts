@@ -3,7 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { blocksOf, pages, textOf, type Page } from '../helpers/documents.ts';
+import { blocksOf, textOf } from '../helpers/documents.ts';
+import { pages, type Page } from '../helpers/pages.ts';
 import { readerOf, withoutServers, type Reader } from '../helpers/reader-shell.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

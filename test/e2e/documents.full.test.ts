@@ -2,7 +2,7 @@
 import pLimit from 'p-limit';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { readConsoleBlocks, sameOutput, type ConsoleCommand } from '../helpers/console-session.ts';
-import { pages, type Page } from '../helpers/documents.ts';
+import { pages, type Page } from '../helpers/pages.ts';
 import { readerOf, type Reader } from '../helpers/reader-shell.ts';
 
 interface Result {

@@ -148,10 +148,15 @@ test('a stage without a command or a file is refused', () => {
 test.each([
   ['docs/guide.md', ['ci', 'guide']],
   ['test/soak/plain.test.ts', ['ci', 'plain']],
-  ['test/helpers/any.ts', ['ci', 'plain', 'guide']],
+  ['docs/other.md', ['ci']],
+  ['test/helpers/pages.ts', ['ci', 'guide']],
+  ['test/helpers/setup.ts', ['ci', 'plain', 'guide']],
+  ['test/helpers/unused.ts', ['ci']],
+  ['test/programs/job.js', ['ci', 'plain', 'guide']],
   ['src/main.ts', ['ci', 'plain', 'guide']],
 ])('a change of %s voids only the results of %j', (file, voided) => {
   const { cwd, write } = repository([]);
+  write('test/vitest.config.ts', "export default { setupFiles: ['test/helpers/setup.ts'] };");
   write('test/soak/plain.test.ts', '');
   write('test/soak/guide.test.ts', "import { page } from '../helpers/pages.ts';");
   write('test/helpers/pages.ts', "export const page = 'docs/guide.md';");

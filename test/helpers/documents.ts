@@ -1,13 +1,7 @@
-/** Loads the README and docs/ pages for the documentation tests. */
-import { readdirSync, readFileSync } from 'node:fs';
+/** Reads the parts of a page of the manual. */
+import { readFileSync } from 'node:fs';
 
 const root = new URL('../../', import.meta.url);
-
-export interface Page {
-  /** Path relative to the repository root, such as `docs/reference/redis.md`. */
-  readonly name: string;
-  readonly text: string;
-}
 
 export interface Block {
   /** 1-based line number of the opening fence. */
@@ -18,19 +12,9 @@ export interface Block {
   readonly file: string | undefined;
 }
 
-export const pages: readonly Page[] = [
-  'README.md',
-  'scenarios/apps/spring-orders/README.md',
-  ...readdirSync(new URL('docs/', root), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/${name}`),
-].map((name) => ({ name, text: readFileSync(new URL(name, root), 'utf8') }));
-
-/** The text of one page. */
+/** @param name the path relative to the repository root */
 export function textOf(name: string): string {
-  const found = pages.find((page) => page.name === name);
-  if (found === undefined) throw new Error(`there is no page ${name}`);
-  return found.text;
+  return readFileSync(new URL(name, root), 'utf8');
 }
 
 /** Every fenced block of a page, in order. */

@@ -7,7 +7,8 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { makeAuthority } from './certificates.ts';
-import { blocksOf, pages, type Page } from './documents.ts';
+import { blocksOf } from './documents.ts';
+import { pages, type Page } from './pages.ts';
 import { program } from './fencepost.ts';
 import { findRedis } from '../../src/systems/redis/lab/program.ts';
 

@@ -14,7 +14,8 @@ import { invariantLevels } from '../../src/scenario-run/invariants/registry.ts';
 import { scenarioJsonSchema } from '../../src/scenario-run/file/json-schema.ts';
 import { catalog } from '../helpers/chaos.ts';
 import { filesBelow } from '../helpers/declarations.ts';
-import { blocksOf, pages } from '../helpers/documents.ts';
+import { blocksOf } from '../helpers/documents.ts';
+import { pages } from '../helpers/pages.ts';
 import { formatted } from '../helpers/formatted.ts';
 
 const examples = [

@@ -1,7 +1,8 @@
 /** A command in the manual or the help can be pasted into zsh, on a system without GNU tools. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { blocksOf, pages } from '../../helpers/documents.ts';
+import { blocksOf } from '../../helpers/documents.ts';
+import { pages } from '../../helpers/pages.ts';
 
 const cli = new URL('../../../src/', import.meta.url);
 
