@@ -27,7 +27,7 @@ async function install(folder: string) {
 /** `npm test` judges the saved records of all the trials, so one fault is enough here. */
 function selectionOf(bugFault: string | undefined): readonly string[] {
   if (isFullSoak || savesRecords) return [];
-  return [...fewPairs, ...(bugFault === undefined ? [] : ['--fault', bugFault])];
+  return [...fewPairs, ...(bugFault === undefined ? [] : ['--fault', bugFault, '--fail-fast'])];
 }
 
 it.each(publishedBugs.map((row) => [row.name, row] as const))(
