@@ -151,6 +151,7 @@ export class TrialQueue<Slot> {
     for (const entry of this.#waiting) {
       const others = [...this.#running, ...due];
       if (others.some(({ alone }) => alone)) break;
+      if (entry.waits === 'delay' && this.#followsOthers(entry)) continue;
       if (entry.alone === true && others.length + this.sets.openingCount > 0) {
         // The others go on until the waiting trials have ended, because those may last for minutes.
         if (!others.some((one) => this.#waitsAside(one))) break;
@@ -159,6 +160,13 @@ export class TrialQueue<Slot> {
         due.push(entry);
     }
     return due;
+  }
+
+  /** A delay needs no place among the active trials, so the order of the queue alone would not hold it back. */
+  #followsOthers({ stage = 0 }: Ticket): boolean {
+    return [...this.#running, ...this.#waiting].some(
+      (one) => (one.stage ?? 0) < stage && one.isPair !== true && one.waits === undefined,
+    );
   }
 
   #fits(entry: Entry<Slot>, others: readonly Entry<Slot>[]): boolean {

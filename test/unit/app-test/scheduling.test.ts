@@ -87,6 +87,25 @@ it('runs an idle trial on a further set, and only a trial that must be alone wai
   expect(ends).toEqual(['last, with company', 'idle, with company', 'alone']);
 });
 
+it('begins a delay of a later stage only after the single trials and their repetitions', async () => {
+  const queue = queueWith({ delay: 1 });
+  const delayHasBegun = deferred<undefined>();
+  const events: string[] = [];
+  const submit = (name: string, more: Partial<Ticket>) =>
+    queue.submit({ fault: 'overlap', rank: 0, stage: 2, ...more }, async () => {
+      if (name === 'delay') delayHasBegun.resolve(undefined);
+      else if (name === 'pair') await delayHasBegun.promise;
+      else for (let turn = 0; turn < 10; turn += 1) await setImmediate();
+      events.push(name);
+    });
+  await Promise.all([
+    submit('delay', { stage: 3, waits: 'delay' }),
+    submit('pair', { isPair: true }),
+    submit('single', {}).then(() => submit('repetition', { stage: 0, rank: -1, alone: true })),
+  ]);
+  expect(events).toEqual(['single', 'repetition', 'delay', 'pair']);
+});
+
 it('begins one real pause beside the active trial, and the next when that waits', async () => {
   const queue = queueWith({ pause: 2 });
   const bothWait = deferred<undefined>();
