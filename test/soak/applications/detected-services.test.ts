@@ -6,9 +6,11 @@ import { parse, parseDocument } from 'yaml';
 import { shellQuote } from '../../../src/base/platform/terminal/escape.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { inShell } from '../../helpers/fencepost.ts';
+import { lightJvmOptions } from '../../helpers/maven.ts';
 import { backgroundSources, buildService } from '../../programs/services/catalog.ts';
 import { fewTrialsOf } from '../size.ts';
 
+const java = ['java', ...lightJvmOptions].join(' ');
 const manage = '.venv/bin/python manage.py';
 const services = [
   {
@@ -22,12 +24,13 @@ const services = [
   {
     project: 'keywords',
     fault: 'overlap',
-    options: `--trigger 'POST /api/searches' --body '{"word":"coffee"}' -- java -jar target/keywords.jar`,
+    cause: 'commit-after-release',
+    options: `--trigger 'POST /api/searches' --body '{"word":"coffee"}' -- ${java} -jar target/keywords.jar`,
   },
   {
     project: 'orders',
     parent: backgroundSources,
-    options: '--setup db/schema.sql --setup db/seed.sql -- java -jar target/orders.jar',
+    options: `--setup db/schema.sql --setup db/seed.sql -- ${java} -jar target/orders.jar`,
   },
 ];
 
@@ -46,7 +49,7 @@ function selectVariant(isFixed: boolean) {
 describe('the detected file', { timeout: 45 * 60_000 }, () => {
   it.each(services)(
     'passes $project, and finds its bug',
-    async ({ project, parent, options, fault = 'pause' }) => {
+    async ({ project, parent, options, fault = 'pause', cause = 'write-after-lease' }) => {
       vi.stubEnv('INVOICE_CRON', '* * * * * *');
       selectVariant(true);
       const folder = await buildService(project, parent);
@@ -64,7 +67,9 @@ describe('the detected file', { timeout: 45 * 60_000 }, () => {
 
       selectVariant(false);
       const { findings } = await expectExit(1, file, '--fail-fast');
-      expect(findings.map(({ invariant }) => invariant)).toContain(rule?.sql?.name);
+      expect(findings.filter(({ invariant }) => invariant === rule?.sql?.name)).toMatchObject([
+        { cause: { code: cause } },
+      ]);
     },
   );
 });

@@ -13,7 +13,6 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
     ['two-jobs/faulty-every-10s', 'paid-once'],
     ['two-jobs/faulty-named', 'paid-once'],
     ['two-jobs/faulty-as-advised', 'paid-once'],
-    ['orders/faulty', 'stock-released-once'],
     ['elasticjob/faulty', 'stock-returned-once'],
   ])('%s violates %s after a lost lease', async (program, invariant) => {
     const { findings, stdout, gapTexts, trials } = await run(1, program, '--fail-fast');
