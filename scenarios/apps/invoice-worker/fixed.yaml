@@ -17,3 +17,5 @@ invariants:
       on: db
       query: SELECT number, count(*) FROM invoices GROUP BY number HAVING count(*) > 1
       rows: 0
+  # A stale holder issues no invoice in its round. A serial run would issue two.
+  - serial: { name: no-serial, ignore: ['*'] }

@@ -1,7 +1,7 @@
 /** The bugs that need no lost lease. The Python programs require the packages in docs/contributing/testing.md. */
 import { expect, it } from 'vitest';
 import { example, expectExit, fixture, racer } from '../../helpers/app-harness.ts';
-import { fewPairs, fewTrialsOf, isFullSoak } from '../size.ts';
+import { fewPairs, isFullSoak } from '../size.ts';
 
 const service = { mode: 'service', trigger: { http: 'http://127.0.0.1:${port}/', method: 'POST' } };
 const asB = (variants: string) => ({ app: { b: { command: racer(variants).app.command } } });
@@ -68,10 +68,10 @@ it('does not take workers that skip a busy partition for a deadlock', async () =
 });
 
 it.each([
-  ['wallet-service', 'commit-after-release', 'overlap'],
-  ['transfer-job', 'lock-order', 'overlap'],
-  ['reminder-job', 'release-skipped', 'error'],
-])('the example %s has the cause %s, and its fix passes', async (name, cause, fault) => {
+  ['wallet-service', 'commit-after-release'],
+  ['transfer-job', 'lock-order'],
+  ['reminder-job', 'release-skipped'],
+])('the example %s has the cause %s, and its fix passes', async (name, cause) => {
   await expectCause(example(`${name}/faulty`), cause, '--fail-fast');
-  await expectExit(0, example(`${name}/fixed`), ...fewTrialsOf(fault));
+  await expectExit(0, example(`${name}/fixed`), ...fewPairs);
 });
