@@ -109,9 +109,8 @@ test('the default faults wait for a long lease side by side', async () => {
   const spans = ['pause', 'expiry', 'crash', 'lose-replica'].map((fault) => {
     const { main } = cells.find(({ scenario }) => scenario === `shop.${fault}`) ?? {};
     const history = join(dirname(file), 'runs', runId, main?.folder ?? '', 'history.jsonl');
-    const [header = ''] = readFileSync(history, 'utf8').split('\n');
-    const { startedAt } = JSON.parse(header) as { startedAt: string };
-    return { startedMs: Date.parse(startedAt), savedMs: statSync(history).mtimeMs };
+    const savedMs = statSync(history).mtimeMs;
+    return { startedMs: savedMs - (main?.tookMs ?? NaN), savedMs };
   });
   expect(Math.max(...spans.map(({ startedMs }) => startedMs))).toBeLessThan(
     Math.min(...spans.map(({ savedMs }) => savedMs)),
