@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { expectExit, startTest } from '../../helpers/app-harness.ts';
 import { knownVerdicts, readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
-import { fewTrials, fewTrialsOf, isFullSoak } from '../size.ts';
+import { fewPairs, fewTrialsOf, isFullSoak } from '../size.ts';
 
 const savesRecords = process.env.WRITE_FIXTURES === '1';
 
@@ -29,7 +29,7 @@ function selectionOf({ name, options, exitCodes, cause, trial }: Row): readonly 
   if (trial !== undefined) return ['--only', trial];
   if (!exitCodes.includes(0)) return whole;
   const hasDefaultFaults = name.startsWith('reports/') && options.length === 0;
-  return [...whole, ...(hasDefaultFaults ? fewTrialsOf('overlap,pause') : fewTrials)];
+  return [...whole, ...(hasDefaultFaults ? fewTrialsOf('overlap,pause') : fewPairs)];
 }
 
 async function expectVerdict(row: Row): Promise<void> {
